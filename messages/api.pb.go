@@ -1784,7 +1784,9 @@ type QueryMetricsRequest struct {
 	// in about 120 points or fewer.
 	Step int32 `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`
 	// Selects the N sockets with the most calls, where N is at most 100. Use instead of `sockets`.
-	Busiest       int32 `protobuf:"varint,5,opt,name=busiest,proto3" json:"busiest,omitempty"`
+	Busiest int32 `protobuf:"varint,5,opt,name=busiest,proto3" json:"busiest,omitempty"`
+	// If true, the series of a durable function includes `steps`. Needs `sockets`.
+	Steps         bool `protobuf:"varint,680,opt,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1852,6 +1854,13 @@ func (x *QueryMetricsRequest) GetBusiest() int32 {
 		return x.Busiest
 	}
 	return 0
+}
+
+func (x *QueryMetricsRequest) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
 }
 
 type MetricsReport struct {
@@ -1948,7 +1957,10 @@ type MetricSeries struct {
 	// The number of calls that are queued now, excluding delayed and suspended calls.
 	Queued int64 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
 	// The number of calls that are running now.
-	Running       int64 `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
+	Running int64 `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
+	// The metrics of a durable function's steps, with the longest total duration first. Set only if the
+	// request sets `steps`.
+	Steps         []*StepMetrics `protobuf:"bytes,680,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2018,6 +2030,68 @@ func (x *MetricSeries) GetRunning() int64 {
 	return 0
 }
 
+func (x *MetricSeries) GetSteps() []*StepMetrics {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// The metrics of the steps that have one name. A function has metrics for up to 64 names.
+type StepMetrics struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The steps' name. Empty for the sum of the steps whose names exceed the limit.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The metrics of the whole range, without `queue_time`.
+	Summary       *MetricPoint `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepMetrics) Reset() {
+	*x = StepMetrics{}
+	mi := &file_messages_api_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepMetrics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepMetrics) ProtoMessage() {}
+
+func (x *StepMetrics) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepMetrics.ProtoReflect.Descriptor instead.
+func (*StepMetrics) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *StepMetrics) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StepMetrics) GetSummary() *MetricPoint {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
 // The metrics of one interval. A call is counted in the interval in which it completed.
 type MetricPoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2041,7 +2115,7 @@ type MetricPoint struct {
 
 func (x *MetricPoint) Reset() {
 	*x = MetricPoint{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2127,7 @@ func (x *MetricPoint) String() string {
 func (*MetricPoint) ProtoMessage() {}
 
 func (x *MetricPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2140,7 @@ func (x *MetricPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricPoint.ProtoReflect.Descriptor instead.
 func (*MetricPoint) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MetricPoint) GetAt() int64 {
@@ -2141,7 +2215,7 @@ type Latency struct {
 
 func (x *Latency) Reset() {
 	*x = Latency{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2227,7 @@ func (x *Latency) String() string {
 func (*Latency) ProtoMessage() {}
 
 func (x *Latency) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2240,7 @@ func (x *Latency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Latency.ProtoReflect.Descriptor instead.
 func (*Latency) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Latency) GetCount() int64 {
@@ -2224,7 +2298,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2310,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2323,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetHealthRequest) GetSockets() []string {
@@ -2285,7 +2359,7 @@ type HealthReport struct {
 
 func (x *HealthReport) Reset() {
 	*x = HealthReport{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2297,7 +2371,7 @@ func (x *HealthReport) String() string {
 func (*HealthReport) ProtoMessage() {}
 
 func (x *HealthReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2310,7 +2384,7 @@ func (x *HealthReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthReport.ProtoReflect.Descriptor instead.
 func (*HealthReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HealthReport) GetSockets() []*SocketHealth {
@@ -2370,7 +2444,7 @@ type SocketHealth struct {
 
 func (x *SocketHealth) Reset() {
 	*x = SocketHealth{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2456,7 @@ func (x *SocketHealth) String() string {
 func (*SocketHealth) ProtoMessage() {}
 
 func (x *SocketHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2469,7 @@ func (x *SocketHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketHealth.ProtoReflect.Descriptor instead.
 func (*SocketHealth) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SocketHealth) GetSocket() string {
@@ -2469,7 +2543,7 @@ type SocketWarning struct {
 
 func (x *SocketWarning) Reset() {
 	*x = SocketWarning{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2555,7 @@ func (x *SocketWarning) String() string {
 func (*SocketWarning) ProtoMessage() {}
 
 func (x *SocketWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2568,7 @@ func (x *SocketWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketWarning.ProtoReflect.Descriptor instead.
 func (*SocketWarning) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SocketWarning) GetSocket() string {
@@ -2535,7 +2609,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2621,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2634,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2602,7 +2676,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2688,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2701,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2679,7 +2753,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2691,7 +2765,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2778,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2816,7 +2890,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2902,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2915,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -2907,7 +2981,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +2993,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3006,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -2986,7 +3060,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3072,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3085,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -3062,7 +3136,7 @@ type IndexInfo struct {
 
 func (x *IndexInfo) Reset() {
 	*x = IndexInfo{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3148,7 @@ func (x *IndexInfo) String() string {
 func (*IndexInfo) ProtoMessage() {}
 
 func (x *IndexInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3161,7 @@ func (x *IndexInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexInfo.ProtoReflect.Descriptor instead.
 func (*IndexInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *IndexInfo) GetAttribute() string {
@@ -3153,7 +3227,7 @@ type ActorFilter struct {
 
 func (x *ActorFilter) Reset() {
 	*x = ActorFilter{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3239,7 @@ func (x *ActorFilter) String() string {
 func (*ActorFilter) ProtoMessage() {}
 
 func (x *ActorFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3252,7 @@ func (x *ActorFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorFilter.ProtoReflect.Descriptor instead.
 func (*ActorFilter) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ActorFilter) GetAttribute() string {
@@ -3245,7 +3319,7 @@ type FindActorsRequest struct {
 
 func (x *FindActorsRequest) Reset() {
 	*x = FindActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3331,7 @@ func (x *FindActorsRequest) String() string {
 func (*FindActorsRequest) ProtoMessage() {}
 
 func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3344,7 @@ func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindActorsRequest.ProtoReflect.Descriptor instead.
 func (*FindActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FindActorsRequest) GetClass() string {
@@ -3332,7 +3406,7 @@ type PruneIndexesRequest struct {
 
 func (x *PruneIndexesRequest) Reset() {
 	*x = PruneIndexesRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3418,7 @@ func (x *PruneIndexesRequest) String() string {
 func (*PruneIndexesRequest) ProtoMessage() {}
 
 func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3357,7 +3431,7 @@ func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesRequest.ProtoReflect.Descriptor instead.
 func (*PruneIndexesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PruneIndexesRequest) GetProcessor() string {
@@ -3377,7 +3451,7 @@ type PruneIndexesResponse struct {
 
 func (x *PruneIndexesResponse) Reset() {
 	*x = PruneIndexesResponse{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3389,7 +3463,7 @@ func (x *PruneIndexesResponse) String() string {
 func (*PruneIndexesResponse) ProtoMessage() {}
 
 func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3402,7 +3476,7 @@ func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesResponse.ProtoReflect.Descriptor instead.
 func (*PruneIndexesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PruneIndexesResponse) GetDropped() []string {
@@ -3423,7 +3497,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3435,7 +3509,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3448,7 +3522,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -3478,7 +3552,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3490,7 +3564,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3503,7 +3577,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -3543,7 +3617,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3629,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3642,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -3611,7 +3685,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3697,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3710,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -3666,7 +3740,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3752,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3765,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Notification) GetValue() string {
@@ -3736,7 +3810,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3822,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3835,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -3827,7 +3901,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +3913,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +3926,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -3908,7 +3982,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +3994,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4007,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -4036,7 +4110,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4122,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4135,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -4107,7 +4181,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4193,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4206,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -4169,7 +4243,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4181,7 +4255,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4194,7 +4268,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -4240,7 +4314,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4326,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4339,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -4328,7 +4402,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4414,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4427,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -4396,7 +4470,7 @@ type RepairCallsRequest struct {
 
 func (x *RepairCallsRequest) Reset() {
 	*x = RepairCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4482,7 @@ func (x *RepairCallsRequest) String() string {
 func (*RepairCallsRequest) ProtoMessage() {}
 
 func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4495,7 @@ func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
 func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RepairCallsRequest) GetIds() []string {
@@ -4497,7 +4571,7 @@ type RepairCallsResponse struct {
 
 func (x *RepairCallsResponse) Reset() {
 	*x = RepairCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4509,7 +4583,7 @@ func (x *RepairCallsResponse) String() string {
 func (*RepairCallsResponse) ProtoMessage() {}
 
 func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4522,7 +4596,7 @@ func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
 func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
@@ -4584,7 +4658,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4596,7 +4670,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4609,7 +4683,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -4774,7 +4848,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4786,7 +4860,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4799,7 +4873,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -4870,7 +4944,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4882,7 +4956,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4895,7 +4969,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -5027,7 +5101,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5113,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5126,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -5087,7 +5161,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5173,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5186,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -5178,7 +5252,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5190,7 +5264,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5203,7 +5277,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -5248,7 +5322,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5334,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5347,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -5311,7 +5385,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5397,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5410,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -5372,7 +5446,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5458,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5471,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -5463,7 +5537,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5475,7 +5549,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5488,7 +5562,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -5636,7 +5710,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5722,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5735,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -5744,7 +5818,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5756,7 +5830,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5769,7 +5843,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -5887,7 +5961,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5899,7 +5973,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5912,7 +5986,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -5963,7 +6037,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5975,7 +6049,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5988,7 +6062,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -6026,7 +6100,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6038,7 +6112,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6051,7 +6125,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -6085,7 +6159,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6171,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6184,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -6146,7 +6220,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6158,7 +6232,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6171,7 +6245,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SendResult) GetId() string {
@@ -6227,7 +6301,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6239,7 +6313,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6252,7 +6326,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -6284,7 +6358,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6296,7 +6370,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6309,7 +6383,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WaitItem) GetId() string {
@@ -6343,7 +6417,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6355,7 +6429,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6368,7 +6442,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -6392,7 +6466,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6404,7 +6478,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6417,7 +6491,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -6465,7 +6539,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6477,7 +6551,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6490,7 +6564,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -6563,7 +6637,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6575,7 +6649,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6588,7 +6662,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -6631,7 +6705,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6643,7 +6717,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6656,7 +6730,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -6688,7 +6762,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6700,7 +6774,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6713,7 +6787,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -6757,7 +6831,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6769,7 +6843,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6782,7 +6856,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -6842,7 +6916,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +6928,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +6941,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Gate) GetSocket() string {
@@ -6945,7 +7019,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6957,7 +7031,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6970,7 +7044,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -7020,7 +7094,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7032,7 +7106,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7045,7 +7119,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -7081,7 +7155,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7093,7 +7167,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7106,7 +7180,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -7154,7 +7228,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7166,7 +7240,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7179,7 +7253,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -7210,7 +7284,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7222,7 +7296,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7235,7 +7309,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -7287,7 +7361,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7299,7 +7373,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7312,7 +7386,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -7355,7 +7429,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7367,7 +7441,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7380,7 +7454,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -7428,7 +7502,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7440,7 +7514,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7453,7 +7527,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -7477,7 +7551,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7489,7 +7563,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7502,7 +7576,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -7537,7 +7611,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7623,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7636,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -7598,7 +7672,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7610,7 +7684,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7623,7 +7697,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -7673,7 +7747,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7685,7 +7759,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7698,7 +7772,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -7726,7 +7800,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7738,7 +7812,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7751,7 +7825,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -7808,7 +7882,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7820,7 +7894,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7833,7 +7907,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -7958,7 +8032,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7970,7 +8044,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7983,7 +8057,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -8007,7 +8081,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8019,7 +8093,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8032,7 +8106,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8195,7 +8269,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8207,7 +8281,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8220,7 +8294,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallInfo) GetId() string {
@@ -8669,7 +8743,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8681,7 +8755,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8694,7 +8768,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -8743,7 +8817,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8755,7 +8829,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8768,7 +8842,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -8806,7 +8880,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8818,7 +8892,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8831,7 +8905,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -8878,7 +8952,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8890,7 +8964,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8903,7 +8977,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -8924,7 +8998,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8936,7 +9010,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8949,7 +9023,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -8982,7 +9056,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8994,7 +9068,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9007,7 +9081,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -9048,7 +9122,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9060,7 +9134,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9073,7 +9147,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -9095,7 +9169,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9107,7 +9181,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9120,7 +9194,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -9151,7 +9225,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9163,7 +9237,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9176,7 +9250,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9210,7 +9284,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9222,7 +9296,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9235,7 +9309,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9262,7 +9336,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9274,7 +9348,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9287,7 +9361,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Redriven) GetId() string {
@@ -9328,7 +9402,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9340,7 +9414,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9353,7 +9427,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -9373,7 +9447,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9385,7 +9459,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9398,7 +9472,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -9456,14 +9530,20 @@ type ListCallsRequest struct {
 	// Lists only calls that have all of these tags, each as `KEY=VALUE`.
 	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
 	// With `awaiting` and `durable`, ignores the events to which the function replies.
-	Approvals     bool `protobuf:"varint,150,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	Approvals bool `protobuf:"varint,150,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	// If true, skips the steps of workflows, and the steps and child calls of durable functions. `total`
+	// still includes them. A page can then be short or empty, and still have a next page.
+	NoSteps bool `protobuf:"varint,680,opt,name=no_steps,json=noSteps,proto3" json:"no_steps,omitempty"`
+	// If true, skips all calls that another call has caused, which leaves the first call of each run.
+	// `total` and pages are as with `no_steps`.
+	Roots         bool `protobuf:"varint,681,opt,name=roots,proto3" json:"roots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9475,7 +9555,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9488,7 +9568,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -9638,6 +9718,20 @@ func (x *ListCallsRequest) GetApprovals() bool {
 	return false
 }
 
+func (x *ListCallsRequest) GetNoSteps() bool {
+	if x != nil {
+		return x.NoSteps
+	}
+	return false
+}
+
+func (x *ListCallsRequest) GetRoots() bool {
+	if x != nil {
+		return x.Roots
+	}
+	return false
+}
+
 // A filter that limits a list to the calls that a user has permission to read. Only nodes set it.
 type Sight struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -9659,7 +9753,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9671,7 +9765,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9684,7 +9778,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Sight) GetOwner() string {
@@ -9743,7 +9837,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9755,7 +9849,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9768,7 +9862,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -9841,14 +9935,20 @@ type FindCallsRequest struct {
 	// ignored.
 	Key string `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"`
 	// The outbox row that has `key`. If the row cannot become a call, the request fails with the reason.
-	Row           *OutboxRow `protobuf:"bytes,21,opt,name=row,proto3" json:"row,omitempty"`
+	Row *OutboxRow `protobuf:"bytes,21,opt,name=row,proto3" json:"row,omitempty"`
+	// Matches only calls that have all of these tags, each as `KEY=VALUE`.
+	Tags []string `protobuf:"bytes,680,rep,name=tags,proto3" json:"tags,omitempty"`
+	// If true, skips the steps of workflows, and the steps and child calls of durable functions.
+	NoSteps bool `protobuf:"varint,681,opt,name=no_steps,json=noSteps,proto3" json:"no_steps,omitempty"`
+	// Matches only calls with this mailbox key, such as an actor's ID.
+	MailboxKey    string `protobuf:"bytes,682,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9860,7 +9960,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9873,7 +9973,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -9960,6 +10060,27 @@ func (x *FindCallsRequest) GetRow() *OutboxRow {
 	return nil
 }
 
+func (x *FindCallsRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *FindCallsRequest) GetNoSteps() bool {
+	if x != nil {
+		return x.NoSteps
+	}
+	return false
+}
+
+func (x *FindCallsRequest) GetMailboxKey() string {
+	if x != nil {
+		return x.MailboxKey
+	}
+	return ""
+}
+
 // A row that a client has inserted into an outbox table.
 type OutboxRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -9978,7 +10099,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9990,7 +10111,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10003,7 +10124,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -10055,7 +10176,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10067,7 +10188,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10080,7 +10201,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -10131,7 +10252,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10143,7 +10264,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10156,7 +10277,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -10178,7 +10299,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10190,7 +10311,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10203,7 +10324,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -10229,7 +10350,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10241,7 +10362,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10254,7 +10375,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -10295,7 +10416,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10307,7 +10428,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10320,7 +10441,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -10409,7 +10530,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10421,7 +10542,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10434,7 +10555,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -10481,7 +10602,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10493,7 +10614,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10506,7 +10627,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -10579,7 +10700,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10591,7 +10712,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10604,7 +10725,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -10740,7 +10861,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10752,7 +10873,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10765,7 +10886,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -10849,7 +10970,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10861,7 +10982,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10874,7 +10995,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -10927,7 +11048,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10939,7 +11060,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10952,7 +11073,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -11004,7 +11125,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11016,7 +11137,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11029,7 +11150,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -11082,7 +11203,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11094,7 +11215,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11107,7 +11228,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -11139,7 +11260,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11151,7 +11272,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11164,7 +11285,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -11217,7 +11338,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11229,7 +11350,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11242,7 +11363,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Project) GetFile() string {
@@ -11307,7 +11428,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11319,7 +11440,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11332,7 +11453,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -11390,7 +11511,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11402,7 +11523,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11415,7 +11536,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -11461,7 +11582,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11473,7 +11594,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11486,7 +11607,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -11573,7 +11694,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11585,7 +11706,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11598,7 +11719,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -11634,7 +11755,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11646,7 +11767,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11659,7 +11780,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -11695,7 +11816,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11707,7 +11828,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11720,7 +11841,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -11770,7 +11891,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11782,7 +11903,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11795,7 +11916,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -11861,7 +11982,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11873,7 +11994,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11886,7 +12007,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -12068,7 +12189,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12080,7 +12201,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12093,7 +12214,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12201,7 +12322,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12213,7 +12334,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12226,7 +12347,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -12294,7 +12415,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12306,7 +12427,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12319,7 +12440,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -12469,7 +12590,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12481,7 +12602,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12494,7 +12615,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -12565,7 +12686,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12577,7 +12698,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12590,7 +12711,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -12636,7 +12757,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12648,7 +12769,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12661,7 +12782,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 type NetworkInfo struct {
@@ -12712,7 +12833,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12724,7 +12845,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12737,7 +12858,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -12914,7 +13035,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12926,7 +13047,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12939,7 +13060,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -12988,7 +13109,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13000,7 +13121,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13013,7 +13134,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -13087,7 +13208,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13099,7 +13220,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13112,7 +13233,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -13230,7 +13351,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13242,7 +13363,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13255,7 +13376,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -13310,7 +13431,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13322,7 +13443,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13335,7 +13456,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Explanation) GetId() string {
@@ -13474,7 +13595,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13486,7 +13607,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13499,7 +13620,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -13561,7 +13682,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13573,7 +13694,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13586,7 +13707,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13699,7 +13820,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13711,7 +13832,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13724,7 +13845,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13751,7 +13872,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13763,7 +13884,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13776,7 +13897,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13805,7 +13926,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13817,7 +13938,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13830,7 +13951,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -13876,7 +13997,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13888,7 +14009,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13901,7 +14022,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -13960,7 +14081,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13972,7 +14093,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13985,7 +14106,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -14028,7 +14149,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14040,7 +14161,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14053,7 +14174,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -14113,7 +14234,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14125,7 +14246,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14138,7 +14259,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -14175,7 +14296,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14187,7 +14308,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14200,7 +14321,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -14227,7 +14348,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14239,7 +14360,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14252,7 +14373,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -14279,7 +14400,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14291,7 +14412,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14304,7 +14425,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -14322,7 +14443,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14334,7 +14455,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14347,7 +14468,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 type ResumeRequest struct {
@@ -14358,7 +14479,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14370,7 +14491,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14383,7 +14504,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 type FinishUpgradeRequest struct {
@@ -14394,7 +14515,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14406,7 +14527,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14419,7 +14540,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 type LoginRequest struct {
@@ -14442,7 +14563,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14454,7 +14575,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14467,7 +14588,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -14520,7 +14641,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14532,7 +14653,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14545,7 +14666,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -14561,7 +14682,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14573,7 +14694,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14586,7 +14707,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -14616,7 +14737,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14628,7 +14749,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14641,7 +14762,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -14675,7 +14796,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14687,7 +14808,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14700,7 +14821,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Credential) GetToken() string {
@@ -14739,7 +14860,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14751,7 +14872,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14764,7 +14885,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 type Identity struct {
@@ -14791,7 +14912,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14803,7 +14924,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14816,7 +14937,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Identity) GetUser() string {
@@ -14889,7 +15010,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14901,7 +15022,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14914,7 +15035,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -14950,7 +15071,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14962,7 +15083,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14975,7 +15096,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -15022,7 +15143,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15034,7 +15155,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15047,7 +15168,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -15115,7 +15236,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15127,7 +15248,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15140,7 +15261,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -15204,7 +15325,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15216,7 +15337,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15229,7 +15350,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -15257,7 +15378,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15269,7 +15390,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15282,7 +15403,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -15311,7 +15432,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15323,7 +15444,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15336,7 +15457,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -15361,7 +15482,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15373,7 +15494,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15386,7 +15507,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -15411,7 +15532,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15423,7 +15544,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15436,7 +15557,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -15496,7 +15617,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15508,7 +15629,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15521,7 +15642,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -15565,7 +15686,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15577,7 +15698,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15590,7 +15711,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -15627,7 +15748,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15639,7 +15760,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15652,7 +15773,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -15708,7 +15829,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15720,7 +15841,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15733,7 +15854,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -15758,7 +15879,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15770,7 +15891,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15783,7 +15904,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 type RotateResponse struct {
@@ -15798,7 +15919,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15810,7 +15931,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15823,7 +15944,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15850,7 +15971,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15862,7 +15983,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15875,7 +15996,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -15897,7 +16018,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15909,7 +16030,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15922,7 +16043,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -15951,7 +16072,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15963,7 +16084,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15976,7 +16097,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -16002,7 +16123,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16014,7 +16135,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16027,7 +16148,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -16049,7 +16170,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16061,7 +16182,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16074,7 +16195,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -16101,7 +16222,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16113,7 +16234,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16126,7 +16247,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -16158,7 +16279,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16170,7 +16291,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16183,7 +16304,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -16271,7 +16392,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16283,7 +16404,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16296,7 +16417,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -16431,7 +16552,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16443,7 +16564,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16456,7 +16577,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -16490,7 +16611,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16502,7 +16623,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16515,7 +16636,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -16554,7 +16675,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16566,7 +16687,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16579,7 +16700,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -16601,7 +16722,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16613,7 +16734,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16626,7 +16747,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -16686,7 +16807,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16698,7 +16819,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16711,7 +16832,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16777,7 +16898,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16789,7 +16910,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16802,7 +16923,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16839,7 +16960,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16851,7 +16972,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16864,7 +16985,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -16902,7 +17023,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16914,7 +17035,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16927,7 +17048,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -16978,7 +17099,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16990,7 +17111,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17003,7 +17124,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -17081,7 +17202,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17093,7 +17214,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17106,7 +17227,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -17174,7 +17295,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17186,7 +17307,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17199,7 +17320,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -17272,7 +17393,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17284,7 +17405,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17297,7 +17418,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -17333,7 +17454,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17345,7 +17466,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17358,7 +17479,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -17389,7 +17510,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17401,7 +17522,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17414,7 +17535,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -17446,7 +17567,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17458,7 +17579,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17471,7 +17592,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 type DescribeResponse struct {
@@ -17483,7 +17604,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17495,7 +17616,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17508,7 +17629,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -17530,7 +17651,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17542,7 +17663,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17555,7 +17676,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *TableInfo) GetName() string {
@@ -17594,7 +17715,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17606,7 +17727,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17619,7 +17740,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -17660,7 +17781,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17672,7 +17793,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17685,7 +17806,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17708,7 +17829,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17720,7 +17841,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17733,7 +17854,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17771,7 +17892,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17783,7 +17904,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17796,7 +17917,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17842,7 +17963,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17854,7 +17975,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17867,7 +17988,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -17934,7 +18055,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17946,7 +18067,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17959,7 +18080,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 type ListFlowsResponse struct {
@@ -17973,7 +18094,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17985,7 +18106,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17998,7 +18119,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -18033,7 +18154,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18045,7 +18166,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18058,7 +18179,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -18109,7 +18230,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18121,7 +18242,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18134,7 +18255,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -18161,7 +18282,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18173,7 +18294,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18186,7 +18307,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -18206,7 +18327,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18218,7 +18339,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18231,7 +18352,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -18254,7 +18375,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18266,7 +18387,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18279,7 +18400,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Commit) GetHash() string {
@@ -18327,7 +18448,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18339,7 +18460,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18352,7 +18473,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -18393,7 +18514,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18405,7 +18526,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18418,7 +18539,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -18444,7 +18565,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18456,7 +18577,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18469,7 +18590,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -18510,7 +18631,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18522,7 +18643,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18535,7 +18656,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -18553,7 +18674,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18565,7 +18686,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18578,7 +18699,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 type ListRepositoriesResponse struct {
@@ -18591,7 +18712,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18603,7 +18724,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18616,7 +18737,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -18636,7 +18757,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18648,7 +18769,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18661,7 +18782,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -18679,7 +18800,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18691,7 +18812,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18704,7 +18825,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 type ListVersionsRequest struct {
@@ -18718,7 +18839,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18730,7 +18851,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18743,7 +18864,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18770,7 +18891,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18782,7 +18903,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18795,7 +18916,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18816,7 +18937,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18828,7 +18949,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18841,7 +18962,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18872,7 +18993,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18884,7 +19005,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18897,7 +19018,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -18931,7 +19052,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18943,7 +19064,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18956,7 +19077,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -18976,7 +19097,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18988,7 +19109,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19001,7 +19122,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -19028,7 +19149,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19040,7 +19161,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19053,7 +19174,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -19094,7 +19215,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19106,7 +19227,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19119,7 +19240,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -19213,7 +19334,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19225,7 +19346,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19238,7 +19359,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *BlobShare) GetName() string {
@@ -19422,25 +19543,30 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a;\n" +
 	"\rCapacityEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\x89\x01\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xa0\x01\n" +
 	"\x13QueryMetricsRequest\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\x05R\x04step\x12\x18\n" +
-	"\abusiest\x18\x05 \x01(\x05R\abusiest\"\xa5\x01\n" +
+	"\abusiest\x18\x05 \x01(\x05R\abusiest\x12\x15\n" +
+	"\x05steps\x18\xa8\x05 \x01(\bR\x05steps\"\xa5\x01\n" +
 	"\rMetricsReport\x12-\n" +
 	"\x06series\x18\x01 \x03(\v2\x15.flow.v1.MetricSeriesR\x06series\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\x05R\x04step\x12%\n" +
-	"\x0erecorded_since\x18\x05 \x01(\x03R\rrecordedSince\"\xb6\x01\n" +
+	"\x0erecorded_since\x18\x05 \x01(\x03R\rrecordedSince\"\xe3\x01\n" +
 	"\fMetricSeries\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12,\n" +
 	"\x06points\x18\x02 \x03(\v2\x14.flow.v1.MetricPointR\x06points\x12.\n" +
 	"\asummary\x18\x03 \x01(\v2\x14.flow.v1.MetricPointR\asummary\x12\x16\n" +
 	"\x06queued\x18\x04 \x01(\x03R\x06queued\x12\x18\n" +
-	"\arunning\x18\x05 \x01(\x03R\arunning\"\x84\x02\n" +
+	"\arunning\x18\x05 \x01(\x03R\arunning\x12+\n" +
+	"\x05steps\x18\xa8\x05 \x03(\v2\x14.flow.v1.StepMetricsR\x05steps\"Q\n" +
+	"\vStepMetrics\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
+	"\asummary\x18\x02 \x01(\v2\x14.flow.v1.MetricPointR\asummary\"\x84\x02\n" +
 	"\vMetricPoint\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tsucceeded\x18\x02 \x01(\x03R\tsucceeded\x12\x16\n" +
@@ -20061,7 +20187,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xc2\x04\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\xf5\x04\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -20087,7 +20213,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\adurable\x18\x12 \x01(\bR\adurable\x12\x18\n" +
 	"\astalled\x18\x13 \x01(\bR\astalled\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12\x1d\n" +
-	"\tapprovals\x18\x96\x01 \x01(\bR\tapprovals\"\x9b\x01\n" +
+	"\tapprovals\x18\x96\x01 \x01(\bR\tapprovals\x12\x1a\n" +
+	"\bno_steps\x18\xa8\x05 \x01(\bR\anoSteps\x12\x15\n" +
+	"\x05roots\x18\xa9\x05 \x01(\bR\x05roots\"\x9b\x01\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
@@ -20100,7 +20228,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xbd\x02\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\x90\x03\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -20117,7 +20245,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"page_token\x18\n" +
 	" \x01(\tR\tpageToken\x12\x10\n" +
 	"\x03key\x18\x14 \x01(\tR\x03key\x12$\n" +
-	"\x03row\x18\x15 \x01(\v2\x12.flow.v1.OutboxRowR\x03row\"v\n" +
+	"\x03row\x18\x15 \x01(\v2\x12.flow.v1.OutboxRowR\x03row\x12\x13\n" +
+	"\x04tags\x18\xa8\x05 \x03(\tR\x04tags\x12\x1a\n" +
+	"\bno_steps\x18\xa9\x05 \x01(\bR\anoSteps\x12 \n" +
+	"\vmailbox_key\x18\xaa\x05 \x01(\tR\n" +
+	"mailboxKey\"v\n" +
 	"\tOutboxRow\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x10\n" +
@@ -20984,7 +21116,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 258)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 259)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -21013,681 +21145,684 @@ var file_messages_api_proto_goTypes = []any{
 	(*QueryMetricsRequest)(nil),         // 24: flow.v1.QueryMetricsRequest
 	(*MetricsReport)(nil),               // 25: flow.v1.MetricsReport
 	(*MetricSeries)(nil),                // 26: flow.v1.MetricSeries
-	(*MetricPoint)(nil),                 // 27: flow.v1.MetricPoint
-	(*Latency)(nil),                     // 28: flow.v1.Latency
-	(*GetHealthRequest)(nil),            // 29: flow.v1.GetHealthRequest
-	(*HealthReport)(nil),                // 30: flow.v1.HealthReport
-	(*SocketHealth)(nil),                // 31: flow.v1.SocketHealth
-	(*SocketWarning)(nil),               // 32: flow.v1.SocketWarning
-	(*ListMailboxesRequest)(nil),        // 33: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),       // 34: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                     // 35: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),        // 36: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),           // 37: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),          // 38: flow.v1.ListActorsResponse
-	(*IndexInfo)(nil),                   // 39: flow.v1.IndexInfo
-	(*ActorFilter)(nil),                 // 40: flow.v1.ActorFilter
-	(*FindActorsRequest)(nil),           // 41: flow.v1.FindActorsRequest
-	(*PruneIndexesRequest)(nil),         // 42: flow.v1.PruneIndexesRequest
-	(*PruneIndexesResponse)(nil),        // 43: flow.v1.PruneIndexesResponse
-	(*GetActorRequest)(nil),             // 44: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 45: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 46: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 47: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 48: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 49: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 50: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 51: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 52: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 53: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 54: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 55: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 56: flow.v1.RewindResponse
-	(*RepairCallsRequest)(nil),          // 57: flow.v1.RepairCallsRequest
-	(*RepairCallsResponse)(nil),         // 58: flow.v1.RepairCallsResponse
-	(*Journal)(nil),                     // 59: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 60: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 61: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 62: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 63: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 64: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 65: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 66: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 67: flow.v1.Position
-	(*RunRequest)(nil),                  // 68: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 69: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 70: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 71: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 72: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 73: flow.v1.SendItem
-	(*SendResponse)(nil),                // 74: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 75: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 76: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 77: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 78: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 79: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 80: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 81: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 82: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 83: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 84: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 85: flow.v1.Gate
-	(*GateInput)(nil),                   // 86: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 87: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 88: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 89: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 90: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 91: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 92: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 93: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 94: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 95: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 96: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 97: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 98: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 99: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 100: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 101: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 102: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 103: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 104: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 105: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 106: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 107: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 108: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 109: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 110: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 111: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 112: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 113: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 114: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 115: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 116: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 117: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 118: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 119: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 120: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 121: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 122: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 123: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 124: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 125: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 126: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 127: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 128: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 129: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 130: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 131: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 132: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 133: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 134: flow.v1.InspectResponse
-	(*Project)(nil),                     // 135: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 136: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 137: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 138: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 139: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 140: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 141: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 142: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 143: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 144: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 145: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 146: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 147: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 148: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 149: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 150: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 151: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 152: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 153: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 154: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 155: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 156: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 157: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 158: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 159: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 160: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 161: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 162: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 163: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 164: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 165: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 166: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 167: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 168: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 169: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 170: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 171: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 172: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 173: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 174: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 175: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 176: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 177: flow.v1.Identity
-	(*CanRequest)(nil),                  // 178: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 179: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 180: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 181: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 182: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 183: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 184: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 185: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 186: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 187: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 188: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 189: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 190: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 191: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 192: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 193: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 194: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 195: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 196: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 197: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 198: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 199: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 200: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 201: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 202: flow.v1.History
-	(*GetRatesRequest)(nil),             // 203: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 204: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 205: flow.v1.Minute
-	(*ExportRequest)(nil),               // 206: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 207: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 208: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 209: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 210: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 211: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 212: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 213: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 214: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 215: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 216: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 217: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 218: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 219: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 220: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 221: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 222: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 223: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 224: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 225: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 226: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 227: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 228: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 229: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 230: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 231: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 232: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 233: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 234: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 235: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 236: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 237: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 238: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 239: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 240: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 241: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 242: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 243: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 244: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 245: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 246: flow.v1.BlobShare
-	nil,                                 // 247: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 248: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 249: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 250: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 251: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 252: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 253: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 254: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 255: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 256: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 257: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 258: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 259: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 260: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 261: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 262: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 263: flow.v1.Turn
-	(*TurnInput)(nil),                   // 264: flow.v1.TurnInput
-	(*Code)(nil),                        // 265: flow.v1.Code
-	(FunctionKind)(0),                   // 266: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 267: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 268: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 269: flow.v1.Arrival
-	(*Failure)(nil),                     // 270: flow.v1.Failure
-	(*Event)(nil),                       // 271: flow.v1.Event
-	(*Arguments)(nil),                   // 272: flow.v1.Arguments
-	(*Awaited)(nil),                     // 273: flow.v1.Awaited
-	(*Progress)(nil),                    // 274: flow.v1.Progress
-	(*Object)(nil),                      // 275: flow.v1.Object
-	(Kind)(0),                           // 276: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 277: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 278: flow.v1.Processor
-	(*Function)(nil),                    // 279: flow.v1.Function
-	(*Point)(nil),                       // 280: flow.v1.Point
-	(*BackupStatus)(nil),                // 281: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 282: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 283: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 284: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 285: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 286: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 287: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 288: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 289: flow.v1.MapPage
+	(*StepMetrics)(nil),                 // 27: flow.v1.StepMetrics
+	(*MetricPoint)(nil),                 // 28: flow.v1.MetricPoint
+	(*Latency)(nil),                     // 29: flow.v1.Latency
+	(*GetHealthRequest)(nil),            // 30: flow.v1.GetHealthRequest
+	(*HealthReport)(nil),                // 31: flow.v1.HealthReport
+	(*SocketHealth)(nil),                // 32: flow.v1.SocketHealth
+	(*SocketWarning)(nil),               // 33: flow.v1.SocketWarning
+	(*ListMailboxesRequest)(nil),        // 34: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 35: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 36: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 37: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 38: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 39: flow.v1.ListActorsResponse
+	(*IndexInfo)(nil),                   // 40: flow.v1.IndexInfo
+	(*ActorFilter)(nil),                 // 41: flow.v1.ActorFilter
+	(*FindActorsRequest)(nil),           // 42: flow.v1.FindActorsRequest
+	(*PruneIndexesRequest)(nil),         // 43: flow.v1.PruneIndexesRequest
+	(*PruneIndexesResponse)(nil),        // 44: flow.v1.PruneIndexesResponse
+	(*GetActorRequest)(nil),             // 45: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 46: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 47: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 48: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 49: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 50: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 51: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 52: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 53: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 54: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 55: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 56: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 57: flow.v1.RewindResponse
+	(*RepairCallsRequest)(nil),          // 58: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 59: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 60: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 61: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 62: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 63: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 64: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 65: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 66: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 67: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 68: flow.v1.Position
+	(*RunRequest)(nil),                  // 69: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 70: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 71: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 72: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 73: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 74: flow.v1.SendItem
+	(*SendResponse)(nil),                // 75: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 76: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 77: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 78: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 79: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 80: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 81: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 82: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 83: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 84: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 85: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 86: flow.v1.Gate
+	(*GateInput)(nil),                   // 87: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 88: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 89: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 90: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 91: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 92: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 93: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 94: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 95: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 96: flow.v1.RetryCallsRequest
+	(*EraseRequest)(nil),                // 97: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 98: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 99: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 100: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 101: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 102: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 103: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 104: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 105: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 106: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 107: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 108: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 109: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 110: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 111: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 112: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 113: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 114: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 115: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 116: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 117: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 118: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 119: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 120: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 121: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 122: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 123: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 124: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 125: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 126: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 127: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 128: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 129: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 130: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 131: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 132: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 133: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 134: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 135: flow.v1.InspectResponse
+	(*Project)(nil),                     // 136: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 137: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 138: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 139: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 140: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 141: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 142: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 143: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 144: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 145: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 146: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 147: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 148: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 149: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 150: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 151: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 152: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 153: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 154: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 155: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 156: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 157: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 158: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 159: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 160: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 161: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 162: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 163: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 164: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 165: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 166: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 167: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 168: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 169: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 170: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 171: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 172: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 173: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 174: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 175: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 176: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 177: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 178: flow.v1.Identity
+	(*CanRequest)(nil),                  // 179: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 180: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 181: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 182: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 183: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 184: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 185: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 186: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 187: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 188: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 189: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 190: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 191: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 192: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 193: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 194: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 195: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 196: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 197: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 198: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 199: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 200: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 201: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 202: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 203: flow.v1.History
+	(*GetRatesRequest)(nil),             // 204: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 205: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 206: flow.v1.Minute
+	(*ExportRequest)(nil),               // 207: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 208: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 209: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 210: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 211: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 212: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 213: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 214: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 215: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 216: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 217: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 218: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 219: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 220: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 221: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 222: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 223: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 224: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 225: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 226: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 227: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 228: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 229: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 230: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 231: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 232: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 233: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 234: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 235: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 236: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 237: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 238: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 239: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 240: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 241: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 242: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 243: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 244: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 245: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 246: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 247: flow.v1.BlobShare
+	nil,                                 // 248: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 249: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 250: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 251: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 252: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 253: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 254: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 255: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 256: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 257: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 258: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 259: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 260: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 261: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 262: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 263: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 264: flow.v1.Turn
+	(*TurnInput)(nil),                   // 265: flow.v1.TurnInput
+	(*Code)(nil),                        // 266: flow.v1.Code
+	(FunctionKind)(0),                   // 267: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 268: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 269: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 270: flow.v1.Arrival
+	(*Failure)(nil),                     // 271: flow.v1.Failure
+	(*Event)(nil),                       // 272: flow.v1.Event
+	(*Arguments)(nil),                   // 273: flow.v1.Arguments
+	(*Awaited)(nil),                     // 274: flow.v1.Awaited
+	(*Progress)(nil),                    // 275: flow.v1.Progress
+	(*Object)(nil),                      // 276: flow.v1.Object
+	(Kind)(0),                           // 277: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 278: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 279: flow.v1.Processor
+	(*Function)(nil),                    // 280: flow.v1.Function
+	(*Point)(nil),                       // 281: flow.v1.Point
+	(*BackupStatus)(nil),                // 282: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 283: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 284: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 285: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 286: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 287: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 288: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 289: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 290: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	247, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	248, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	249, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	102, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	248, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	249, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	250, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	103, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	250, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	251, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	67,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	68,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	251, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	252, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	253, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	252, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	253, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	254, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	27,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	27,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	28,  // 17: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	28,  // 18: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	31,  // 19: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	32,  // 20: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
-	35,  // 21: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	51,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	39,  // 23: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
-	40,  // 24: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	259, // 25: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	48,  // 26: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	35,  // 27: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	52,  // 28: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	260, // 29: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	261, // 30: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	59,  // 31: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	262, // 32: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	102, // 33: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	263, // 34: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	264, // 35: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	264, // 36: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	261, // 37: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	102, // 38: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	265, // 39: flow.v1.Recording.code:type_name -> flow.v1.Code
-	263, // 40: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	263, // 41: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	265, // 42: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	64,  // 43: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	266, // 44: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	254, // 45: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	267, // 46: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	67,  // 47: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	267, // 48: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	67,  // 49: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	73,  // 50: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	68,  // 51: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	70,  // 52: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	75,  // 53: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	268, // 54: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	67,  // 55: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	77,  // 56: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	79,  // 57: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	102, // 58: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	268, // 59: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	82,  // 60: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	67,  // 61: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	68,  // 62: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	83,  // 63: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	102, // 64: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	268, // 65: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	84,  // 66: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	86,  // 67: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	269, // 68: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	102, // 69: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	67,  // 70: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	94,  // 71: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	268, // 72: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	99,  // 73: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 74: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	101, // 75: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	268, // 76: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	270, // 77: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	271, // 78: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	272, // 79: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	67,  // 80: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	273, // 81: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	274, // 82: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	266, // 83: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	267, // 84: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	105, // 85: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	102, // 86: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	255, // 87: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	110, // 88: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	268, // 89: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	113, // 90: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	268, // 91: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	67,  // 92: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	117, // 93: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	102, // 94: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	67,  // 95: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	120, // 96: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	68,  // 97: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	102, // 98: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	102, // 99: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	275, // 100: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	276, // 101: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	275, // 102: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	276, // 103: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	276, // 104: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	67,  // 105: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	275, // 106: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	67,  // 107: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	275, // 108: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	275, // 109: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	85,  // 110: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	277, // 111: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	129, // 112: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	276, // 113: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	67,  // 114: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	275, // 115: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	67,  // 116: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	278, // 117: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	279, // 118: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	135, // 119: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	143, // 120: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	256, // 121: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	146, // 122: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	148, // 123: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	147, // 124: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	155, // 125: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	86,  // 126: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	280, // 127: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	275, // 128: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	153, // 129: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	281, // 130: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	282, // 131: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	151, // 132: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	152, // 133: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	283, // 134: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	102, // 135: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	160, // 136: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	161, // 137: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	164, // 138: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	164, // 139: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	102, // 140: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	161, // 141: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	67,  // 142: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	187, // 143: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	188, // 144: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	188, // 145: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	276, // 146: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	284, // 147: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	199, // 148: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	200, // 149: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	257, // 150: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	205, // 151: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	219, // 152: flow.v1.History.rates:type_name -> flow.v1.Rates
-	208, // 153: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	67,  // 154: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	276, // 155: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	208, // 156: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	211, // 157: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	67,  // 158: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	276, // 159: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	212, // 160: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	217, // 161: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	218, // 162: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	258, // 163: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	222, // 164: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	225, // 165: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	285, // 166: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	229, // 167: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	286, // 168: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	287, // 169: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	288, // 170: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	241, // 171: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	243, // 172: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	280, // 173: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	246, // 174: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	246, // 175: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	246, // 176: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	68,  // 177: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	68,  // 178: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	70,  // 179: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	72,  // 180: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	76,  // 181: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	80,  // 182: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	83,  // 183: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	87,  // 184: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	88,  // 185: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	90,  // 186: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	116, // 187: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	119, // 188: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	122, // 189: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	91,  // 190: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	92,  // 191: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	95,  // 192: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	103, // 193: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	220, // 194: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	106, // 195: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	107, // 196: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	108, // 197: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	111, // 198: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	114, // 199: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	96,  // 200: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	97,  // 201: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	154, // 202: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	156, // 203: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	158, // 204: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	162, // 205: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 206: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	124, // 207: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	125, // 208: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	126, // 209: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	127, // 210: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	130, // 211: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	127, // 212: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	132, // 213: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	133, // 214: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	136, // 215: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	138, // 216: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	139, // 217: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	140, // 218: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	141, // 219: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	144, // 220: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	149, // 221: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	197, // 222: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	201, // 223: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	203, // 224: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	223, // 225: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	226, // 226: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	227, // 227: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	238, // 228: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	230, // 229: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	232, // 230: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	234, // 231: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	236, // 232: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	240, // 233: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	244, // 234: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	165, // 235: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	167, // 236: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	168, // 237: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	169, // 238: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	170, // 239: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	171, // 240: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	172, // 241: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	174, // 242: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	176, // 243: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	178, // 244: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	180, // 245: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	181, // 246: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	183, // 247: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	193, // 248: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	195, // 249: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	189, // 250: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	191, // 251: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	185, // 252: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 253: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 254: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 255: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 256: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 257: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 258: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 259: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 260: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	68,  // 261: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 262: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 263: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 264: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	33,  // 265: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	36,  // 266: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	37,  // 267: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	41,  // 268: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	42,  // 269: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	44,  // 270: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	45,  // 271: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	46,  // 272: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	49,  // 273: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	50,  // 274: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	53,  // 275: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	54,  // 276: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	55,  // 277: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	57,  // 278: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	60,  // 279: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	62,  // 280: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	65,  // 281: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 282: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 283: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	29,  // 284: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 285: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	213, // 286: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	215, // 287: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	206, // 288: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	209, // 289: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	209, // 290: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	102, // 291: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	69,  // 292: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	71,  // 293: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	74,  // 294: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	78,  // 295: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	81,  // 296: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	84,  // 297: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	102, // 298: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	89,  // 299: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	102, // 300: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	118, // 301: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	121, // 302: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	123, // 303: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	102, // 304: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	93,  // 305: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	100, // 306: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	104, // 307: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	221, // 308: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	105, // 309: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	105, // 310: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	109, // 311: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	112, // 312: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	115, // 313: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	99,  // 314: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	98,  // 315: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	155, // 316: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	157, // 317: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	159, // 318: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	163, // 319: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 320: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	128, // 321: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	128, // 322: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	128, // 323: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	128, // 324: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	131, // 325: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	128, // 326: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	128, // 327: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	134, // 328: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	137, // 329: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	143, // 330: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	143, // 331: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	143, // 332: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	142, // 333: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	145, // 334: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	150, // 335: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	198, // 336: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	202, // 337: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	204, // 338: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	224, // 339: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	128, // 340: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	228, // 341: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	239, // 342: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	231, // 343: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	233, // 344: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	235, // 345: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	237, // 346: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	143, // 347: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	245, // 348: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	166, // 349: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	128, // 350: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	128, // 351: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	128, // 352: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	128, // 353: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	175, // 354: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	173, // 355: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	175, // 356: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	177, // 357: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	179, // 358: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	175, // 359: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	182, // 360: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	184, // 361: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	194, // 362: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	196, // 363: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	190, // 364: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	192, // 365: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	186, // 366: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	69,  // 367: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	102, // 368: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	102, // 369: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	102, // 370: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	69,  // 371: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 372: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 373: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 374: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 375: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 376: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 377: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 378: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	34,  // 379: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	35,  // 380: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	38,  // 381: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	38,  // 382: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	43,  // 383: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	51,  // 384: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	289, // 385: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	47,  // 386: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	51,  // 387: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	51,  // 388: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	59,  // 389: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	59,  // 390: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	56,  // 391: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	58,  // 392: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	61,  // 393: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	63,  // 394: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	66,  // 395: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 396: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 397: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	30,  // 398: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 399: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	214, // 400: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	216, // 401: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	207, // 402: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	210, // 403: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	210, // 404: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	291, // [291:405] is the sub-list for method output_type
-	177, // [177:291] is the sub-list for method input_type
-	177, // [177:177] is the sub-list for extension type_name
-	177, // [177:177] is the sub-list for extension extendee
-	0,   // [0:177] is the sub-list for field type_name
+	28,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	28,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	27,  // 17: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
+	28,  // 18: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
+	29,  // 19: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	29,  // 20: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	32,  // 21: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	33,  // 22: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
+	36,  // 23: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	52,  // 24: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	40,  // 25: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	41,  // 26: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	260, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	49,  // 28: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	36,  // 29: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	53,  // 30: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	261, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	262, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	60,  // 33: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	263, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	103, // 35: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	264, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	265, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	265, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	262, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	103, // 40: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	266, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
+	264, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	264, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	266, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	65,  // 45: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	267, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	255, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	268, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	68,  // 49: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	268, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	68,  // 51: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	74,  // 52: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	69,  // 53: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	71,  // 54: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	76,  // 55: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	269, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	68,  // 57: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	78,  // 58: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	80,  // 59: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	103, // 60: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	269, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	83,  // 62: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	68,  // 63: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	69,  // 64: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	84,  // 65: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	103, // 66: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	269, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	85,  // 68: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	87,  // 69: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	270, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	103, // 71: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	68,  // 72: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	95,  // 73: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	269, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	100, // 75: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 76: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	102, // 77: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	269, // 78: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	271, // 79: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	272, // 80: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	273, // 81: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	68,  // 82: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	274, // 83: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	275, // 84: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	267, // 85: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	268, // 86: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	106, // 87: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	103, // 88: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	256, // 89: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	111, // 90: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	269, // 91: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	114, // 92: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	269, // 93: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	68,  // 94: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	118, // 95: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	103, // 96: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	68,  // 97: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	121, // 98: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	69,  // 99: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	103, // 100: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	103, // 101: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	276, // 102: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	277, // 103: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	276, // 104: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	277, // 105: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	277, // 106: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	68,  // 107: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	276, // 108: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	68,  // 109: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	276, // 110: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	276, // 111: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	86,  // 112: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	278, // 113: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	130, // 114: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	277, // 115: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	68,  // 116: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	276, // 117: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	68,  // 118: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	279, // 119: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	280, // 120: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	136, // 121: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	144, // 122: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	257, // 123: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	147, // 124: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	149, // 125: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	148, // 126: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	156, // 127: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	87,  // 128: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	281, // 129: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	276, // 130: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	154, // 131: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	282, // 132: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	283, // 133: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	152, // 134: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	153, // 135: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	284, // 136: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	103, // 137: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	161, // 138: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	162, // 139: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	165, // 140: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	165, // 141: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	103, // 142: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	162, // 143: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	68,  // 144: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	188, // 145: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	189, // 146: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	189, // 147: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	277, // 148: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	285, // 149: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	200, // 150: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	201, // 151: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	258, // 152: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	206, // 153: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	220, // 154: flow.v1.History.rates:type_name -> flow.v1.Rates
+	209, // 155: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	68,  // 156: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	277, // 157: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	209, // 158: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	212, // 159: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	68,  // 160: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	277, // 161: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	213, // 162: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	218, // 163: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	219, // 164: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	259, // 165: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	223, // 166: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	226, // 167: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	286, // 168: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	230, // 169: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	287, // 170: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	288, // 171: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	289, // 172: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	242, // 173: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	244, // 174: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	281, // 175: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	247, // 176: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	247, // 177: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	247, // 178: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	69,  // 179: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	69,  // 180: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	71,  // 181: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	73,  // 182: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	77,  // 183: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	81,  // 184: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	84,  // 185: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	88,  // 186: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	89,  // 187: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	91,  // 188: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	117, // 189: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	120, // 190: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	123, // 191: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	92,  // 192: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	93,  // 193: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	96,  // 194: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	104, // 195: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	221, // 196: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	107, // 197: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	108, // 198: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	109, // 199: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	112, // 200: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	115, // 201: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	97,  // 202: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	98,  // 203: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	155, // 204: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	157, // 205: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	159, // 206: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	163, // 207: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 208: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	125, // 209: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	126, // 210: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	127, // 211: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	128, // 212: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	131, // 213: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	128, // 214: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	133, // 215: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	134, // 216: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	137, // 217: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	139, // 218: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	140, // 219: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	141, // 220: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	142, // 221: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	145, // 222: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	150, // 223: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	198, // 224: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	202, // 225: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	204, // 226: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	224, // 227: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	227, // 228: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	228, // 229: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	239, // 230: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	231, // 231: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	233, // 232: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	235, // 233: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	237, // 234: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	241, // 235: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	245, // 236: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	166, // 237: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	168, // 238: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	169, // 239: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	170, // 240: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	171, // 241: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	172, // 242: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	173, // 243: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	175, // 244: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	177, // 245: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	179, // 246: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	181, // 247: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	182, // 248: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	184, // 249: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	194, // 250: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	196, // 251: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	190, // 252: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	192, // 253: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	186, // 254: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 255: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 256: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 257: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 258: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 259: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 260: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 261: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 262: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	69,  // 263: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 264: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 265: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 266: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	34,  // 267: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	37,  // 268: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	38,  // 269: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	42,  // 270: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	43,  // 271: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	45,  // 272: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	46,  // 273: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	47,  // 274: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	50,  // 275: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	51,  // 276: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	54,  // 277: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	55,  // 278: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	56,  // 279: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	58,  // 280: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	61,  // 281: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	63,  // 282: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	66,  // 283: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 284: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 285: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 286: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 287: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	214, // 288: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	216, // 289: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	207, // 290: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	210, // 291: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	210, // 292: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	103, // 293: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	70,  // 294: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	72,  // 295: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	75,  // 296: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	79,  // 297: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	82,  // 298: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	85,  // 299: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	103, // 300: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	90,  // 301: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	103, // 302: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	119, // 303: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	122, // 304: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	124, // 305: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	103, // 306: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	94,  // 307: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	101, // 308: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	105, // 309: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	222, // 310: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	106, // 311: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	106, // 312: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	110, // 313: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	113, // 314: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	116, // 315: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	100, // 316: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	99,  // 317: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	156, // 318: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	158, // 319: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	160, // 320: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	164, // 321: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 322: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	129, // 323: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	129, // 324: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	129, // 325: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	129, // 326: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	132, // 327: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	129, // 328: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	129, // 329: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	135, // 330: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	138, // 331: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	144, // 332: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 333: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 334: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	143, // 335: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	146, // 336: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	151, // 337: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	199, // 338: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	203, // 339: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	205, // 340: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	225, // 341: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	129, // 342: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	229, // 343: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	240, // 344: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	232, // 345: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	234, // 346: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	236, // 347: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	238, // 348: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	144, // 349: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	246, // 350: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	167, // 351: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	129, // 352: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	129, // 353: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	129, // 354: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	129, // 355: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	176, // 356: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	174, // 357: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	176, // 358: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	178, // 359: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	180, // 360: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	176, // 361: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	183, // 362: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	185, // 363: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	195, // 364: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	197, // 365: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	191, // 366: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	193, // 367: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	187, // 368: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	70,  // 369: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	103, // 370: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	103, // 371: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	103, // 372: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	70,  // 373: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 374: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 375: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 376: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 377: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 378: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 379: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 380: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	35,  // 381: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	36,  // 382: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	39,  // 383: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	39,  // 384: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	44,  // 385: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	52,  // 386: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	290, // 387: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	48,  // 388: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	52,  // 389: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	52,  // 390: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	60,  // 391: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	60,  // 392: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	57,  // 393: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	59,  // 394: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	62,  // 395: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	64,  // 396: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	67,  // 397: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 398: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 399: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	31,  // 400: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 401: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	215, // 402: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	217, // 403: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	208, // 404: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	211, // 405: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	211, // 406: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	293, // [293:407] is the sub-list for method output_type
+	179, // [179:293] is the sub-list for method input_type
+	179, // [179:179] is the sub-list for extension type_name
+	179, // [179:179] is the sub-list for extension extendee
+	0,   // [0:179] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -21700,24 +21835,24 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[32].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[35].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[48].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[33].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[36].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[67].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[79].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[101].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[124].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[137].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[145].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[203].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[68].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[80].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[102].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[125].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[146].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[204].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   258,
+			NumMessages:   259,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

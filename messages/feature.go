@@ -391,6 +391,8 @@ const (
 	LevelNodeQueues = 13
 	// LevelPatches is the first level at which turns record the names given to patched.
 	LevelPatches = 13
+	// LevelStepMetrics is the first level at which partitions store the metrics of steps by name.
+	LevelStepMetrics = 13
 	// LevelBulkRepair is the first level that repairs durable calls by the code that one of their steps ran on.
 	LevelBulkRepair = 13
 	// LevelEmbeddedServers is the first level at which a server can run the code of its own program.

@@ -1015,6 +1015,7 @@ type FindQuery struct {
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"` // as in FindCallsRequest
 	Type          string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
 	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	MailboxKey    string                 `protobuf:"bytes,680,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1075,6 +1076,13 @@ func (x *FindQuery) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *FindQuery) GetMailboxKey() string {
+	if x != nil {
+		return x.MailboxKey
+	}
+	return ""
 }
 
 // SinksQuery asks how far sinks have got with a partition's sockets.
@@ -3353,7 +3361,7 @@ type CallPage struct {
 	AtGates       int64                  `protobuf:"varint,5,opt,name=at_gates,json=atGates,proto3" json:"at_gates,omitempty"`    // messages that wait at gates and would match: they are no calls yet
 	UnderWay      int64                  `protobuf:"varint,6,opt,name=under_way,json=underWay,proto3" json:"under_way,omitempty"` // messages of the run that no other partition has confirmed yet
 	Looked        int64                  `protobuf:"varint,7,opt,name=looked,proto3" json:"looked,omitempty"`                     // of FindQuery: calls that were looked at
-	Reached       int64                  `protobuf:"varint,8,opt,name=reached,proto3" json:"reached,omitempty"`                   // of FindQuery: when the last of them was received, microseconds
+	Reached       int64                  `protobuf:"varint,8,opt,name=reached,proto3" json:"reached,omitempty"`                   // of FindQuery, no_steps and roots: when the last examined call was received, in microseconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5309,8 +5317,9 @@ type MetricsQuery struct {
 	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // IDs; if empty, the partition's total
 	Sum           bool                   `protobuf:"varint,2,opt,name=sum,proto3" json:"sum,omitempty"`        // return one series with the total of the sockets' function calls
 	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // 0: no limit
-	Step          int64                  `protobuf:"varint,5,opt,name=step,proto3" json:"step,omitempty"`   // shorter rows are merged into intervals of this length
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`   // 0: no limit
+	Step          int64                  `protobuf:"varint,5,opt,name=step,proto3" json:"step,omitempty"`     // shorter rows are merged into intervals of this length
+	Steps         bool                   `protobuf:"varint,680,opt,name=steps,proto3" json:"steps,omitempty"` // include the steps of durable functions; not with sum
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5380,6 +5389,13 @@ func (x *MetricsQuery) GetStep() int64 {
 	return 0
 }
 
+func (x *MetricsQuery) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
 type StoredMetrics struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Series        []*StoredSeries        `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"`          // in the order of the query
@@ -5445,6 +5461,7 @@ type StoredSeries struct {
 	Rows          []byte                 `protobuf:"bytes,1,opt,name=rows,proto3" json:"rows,omitempty"` // oldest first; see metric.DecodeRows
 	Queued        int64                  `protobuf:"varint,2,opt,name=queued,proto3" json:"queued,omitempty"`
 	Running       int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
+	Steps         []*StoredStep          `protobuf:"bytes,680,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5500,6 +5517,66 @@ func (x *StoredSeries) GetRunning() int64 {
 	return 0
 }
 
+func (x *StoredSeries) GetSteps() []*StoredStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// StoredStep is the sum of the rows of the steps that have one name.
+type StoredStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // as in StepMetrics
+	Row           []byte                 `protobuf:"bytes,2,opt,name=row,proto3" json:"row,omitempty"`   // see metric.DecodeRows
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredStep) Reset() {
+	*x = StoredStep{}
+	mi := &file_messages_peer_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredStep) ProtoMessage() {}
+
+func (x *StoredStep) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredStep.ProtoReflect.Descriptor instead.
+func (*StoredStep) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *StoredStep) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StoredStep) GetRow() []byte {
+	if x != nil {
+		return x.Row
+	}
+	return nil
+}
+
 // BusiestQuery requests the sockets that have the most recent calls.
 type BusiestQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5512,7 +5589,7 @@ type BusiestQuery struct {
 
 func (x *BusiestQuery) Reset() {
 	*x = BusiestQuery{}
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5524,7 +5601,7 @@ func (x *BusiestQuery) String() string {
 func (*BusiestQuery) ProtoMessage() {}
 
 func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5537,7 +5614,7 @@ func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusiestQuery.ProtoReflect.Descriptor instead.
 func (*BusiestQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{70}
+	return file_messages_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BusiestQuery) GetSockets() []string {
@@ -5571,7 +5648,7 @@ type RankedSocket struct {
 
 func (x *RankedSocket) Reset() {
 	*x = RankedSocket{}
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5660,7 @@ func (x *RankedSocket) String() string {
 func (*RankedSocket) ProtoMessage() {}
 
 func (x *RankedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5673,7 @@ func (x *RankedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RankedSocket.ProtoReflect.Descriptor instead.
 func (*RankedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{71}
+	return file_messages_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RankedSocket) GetSocket() string {
@@ -5625,7 +5702,7 @@ type ActivityQuery struct {
 
 func (x *ActivityQuery) Reset() {
 	*x = ActivityQuery{}
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5637,7 +5714,7 @@ func (x *ActivityQuery) String() string {
 func (*ActivityQuery) ProtoMessage() {}
 
 func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5650,7 +5727,7 @@ func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityQuery.ProtoReflect.Descriptor instead.
 func (*ActivityQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{72}
+	return file_messages_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ActivityQuery) GetSockets() []string {
@@ -5694,7 +5771,7 @@ type SocketActivity struct {
 
 func (x *SocketActivity) Reset() {
 	*x = SocketActivity{}
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5706,7 +5783,7 @@ func (x *SocketActivity) String() string {
 func (*SocketActivity) ProtoMessage() {}
 
 func (x *SocketActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5719,7 +5796,7 @@ func (x *SocketActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketActivity.ProtoReflect.Descriptor instead.
 func (*SocketActivity) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{73}
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SocketActivity) GetSocket() string {
@@ -5811,7 +5888,7 @@ type PrintedQuery struct {
 
 func (x *PrintedQuery) Reset() {
 	*x = PrintedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +5900,7 @@ func (x *PrintedQuery) String() string {
 func (*PrintedQuery) ProtoMessage() {}
 
 func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +5913,7 @@ func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedQuery.ProtoReflect.Descriptor instead.
 func (*PrintedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PrintedQuery) GetCall() []byte {
@@ -5867,7 +5944,7 @@ type PrintedAnswer struct {
 
 func (x *PrintedAnswer) Reset() {
 	*x = PrintedAnswer{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5879,7 +5956,7 @@ func (x *PrintedAnswer) String() string {
 func (*PrintedAnswer) ProtoMessage() {}
 
 func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5892,7 +5969,7 @@ func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedAnswer.ProtoReflect.Descriptor instead.
 func (*PrintedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PrintedAnswer) GetKnown() bool {
@@ -5951,7 +6028,7 @@ type StagedManifest struct {
 
 func (x *StagedManifest) Reset() {
 	*x = StagedManifest{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5963,7 +6040,7 @@ func (x *StagedManifest) String() string {
 func (*StagedManifest) ProtoMessage() {}
 
 func (x *StagedManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5976,7 +6053,7 @@ func (x *StagedManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedManifest.ProtoReflect.Descriptor instead.
 func (*StagedManifest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StagedManifest) GetRevision() uint64 {
@@ -6025,7 +6102,7 @@ type PreviousCode struct {
 
 func (x *PreviousCode) Reset() {
 	*x = PreviousCode{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6037,7 +6114,7 @@ func (x *PreviousCode) String() string {
 func (*PreviousCode) ProtoMessage() {}
 
 func (x *PreviousCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6050,7 +6127,7 @@ func (x *PreviousCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviousCode.ProtoReflect.Descriptor instead.
 func (*PreviousCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PreviousCode) GetCode() *Code {
@@ -6081,7 +6158,7 @@ type StoredVersions struct {
 
 func (x *StoredVersions) Reset() {
 	*x = StoredVersions{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6093,7 +6170,7 @@ func (x *StoredVersions) String() string {
 func (*StoredVersions) ProtoMessage() {}
 
 func (x *StoredVersions) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6106,7 +6183,7 @@ func (x *StoredVersions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersions.ProtoReflect.Descriptor instead.
 func (*StoredVersions) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StoredVersions) GetVersions() []*StoredVersion {
@@ -6161,7 +6238,7 @@ type StoredVersion struct {
 
 func (x *StoredVersion) Reset() {
 	*x = StoredVersion{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6173,7 +6250,7 @@ func (x *StoredVersion) String() string {
 func (*StoredVersion) ProtoMessage() {}
 
 func (x *StoredVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6186,7 +6263,7 @@ func (x *StoredVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
 func (*StoredVersion) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StoredVersion) GetCode() *Code {
@@ -6269,7 +6346,7 @@ type MapQuery struct {
 
 func (x *MapQuery) Reset() {
 	*x = MapQuery{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6281,7 +6358,7 @@ func (x *MapQuery) String() string {
 func (*MapQuery) ProtoMessage() {}
 
 func (x *MapQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6294,7 +6371,7 @@ func (x *MapQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapQuery.ProtoReflect.Descriptor instead.
 func (*MapQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MapQuery) GetProcessor() string {
@@ -6360,7 +6437,7 @@ type NotificationsQuery struct {
 
 func (x *NotificationsQuery) Reset() {
 	*x = NotificationsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6372,7 +6449,7 @@ func (x *NotificationsQuery) String() string {
 func (*NotificationsQuery) ProtoMessage() {}
 
 func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6385,7 +6462,7 @@ func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
 func (*NotificationsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *NotificationsQuery) GetProcessor() string {
@@ -6442,7 +6519,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6454,7 +6531,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6467,7 +6544,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -6553,7 +6630,7 @@ type CodeQuery struct {
 
 func (x *CodeQuery) Reset() {
 	*x = CodeQuery{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6565,7 +6642,7 @@ func (x *CodeQuery) String() string {
 func (*CodeQuery) ProtoMessage() {}
 
 func (x *CodeQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6578,7 +6655,7 @@ func (x *CodeQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
 func (*CodeQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CodeQuery) GetProcessor() string {
@@ -6621,7 +6698,7 @@ type CodeRequest struct {
 
 func (x *CodeRequest) Reset() {
 	*x = CodeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6633,7 +6710,7 @@ func (x *CodeRequest) String() string {
 func (*CodeRequest) ProtoMessage() {}
 
 func (x *CodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6646,7 +6723,7 @@ func (x *CodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
 func (*CodeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CodeRequest) GetQuery() *CodeQuery {
@@ -6683,7 +6760,7 @@ type StoredCode struct {
 
 func (x *StoredCode) Reset() {
 	*x = StoredCode{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6695,7 +6772,7 @@ func (x *StoredCode) String() string {
 func (*StoredCode) ProtoMessage() {}
 
 func (x *StoredCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6708,7 +6785,7 @@ func (x *StoredCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
 func (*StoredCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *StoredCode) GetPackSize() uint64 {
@@ -6750,7 +6827,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6762,7 +6839,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6775,7 +6852,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -6802,7 +6879,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6814,7 +6891,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6827,7 +6904,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -6850,7 +6927,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6939,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6952,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -6918,7 +6995,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7007,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7020,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -6971,7 +7048,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6983,7 +7060,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6996,7 +7073,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -7025,7 +7102,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7037,7 +7114,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7050,7 +7127,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -7091,7 +7168,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7103,7 +7180,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7116,7 +7193,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -7192,7 +7269,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7204,7 +7281,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7217,7 +7294,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -7245,7 +7322,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7257,7 +7334,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7270,7 +7347,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -7316,7 +7393,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7328,7 +7405,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7341,7 +7418,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -7489,7 +7566,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7501,7 +7578,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7514,7 +7591,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -7549,7 +7626,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7561,7 +7638,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7574,7 +7651,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -7608,7 +7685,7 @@ type WorkerProbeRequest struct {
 
 func (x *WorkerProbeRequest) Reset() {
 	*x = WorkerProbeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7620,7 +7697,7 @@ func (x *WorkerProbeRequest) String() string {
 func (*WorkerProbeRequest) ProtoMessage() {}
 
 func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7633,7 +7710,7 @@ func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
 func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *WorkerProbeRequest) GetBoot() uint64 {
@@ -7654,7 +7731,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7666,7 +7743,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7679,7 +7756,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -7715,7 +7792,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +7804,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +7817,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -7840,7 +7917,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7852,7 +7929,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7865,7 +7942,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -7900,7 +7977,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7912,7 +7989,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7925,7 +8002,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -7953,7 +8030,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7965,7 +8042,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7978,7 +8055,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -8013,7 +8090,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8025,7 +8102,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8038,7 +8115,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -8068,7 +8145,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8080,7 +8157,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8093,7 +8170,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -8134,7 +8211,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8146,7 +8223,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8159,7 +8236,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -8189,7 +8266,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8201,7 +8278,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8214,7 +8291,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -8244,7 +8321,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8256,7 +8333,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8269,7 +8346,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -8310,7 +8387,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8322,7 +8399,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8335,7 +8412,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{109}
+	return file_messages_peer_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -8418,12 +8495,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06demand\x18\xb5\x01 \x01(\v2\x19.flow.v1.GetDemandRequestH\x00R\x06demand\x12\x12\n" +
 	"\x04skip\x18\x06 \x01(\x03R\x04skip\x12\x13\n" +
 	"\x04step\x18\x8c\x01 \x01(\fR\x04stepB\a\n" +
-	"\x05query\"x\n" +
+	"\x05query\"\x9a\x01\n" +
 	"\tFindQuery\x12-\n" +
 	"\x04list\x18\x01 \x01(\v2\x19.flow.v1.ListCallsRequestR\x04list\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x03 \x01(\tR\x04type\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\" \n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12 \n" +
+	"\vmailbox_key\x18\xa8\x05 \x01(\tR\n" +
+	"mailboxKey\" \n" +
 	"\n" +
 	"SinksQuery\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\tR\x04sink\"\x0e\n" +
@@ -8759,23 +8838,29 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\fHistoryQuery\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05rates\x18\x03 \x01(\bR\x05rates\"z\n" +
+	"\x05rates\x18\x03 \x01(\bR\x05rates\"\x91\x01\n" +
 	"\fMetricsQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\bR\x03sum\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
-	"\x04step\x18\x05 \x01(\x03R\x04step\"\x85\x01\n" +
+	"\x04step\x18\x05 \x01(\x03R\x04step\x12\x15\n" +
+	"\x05steps\x18\xa8\x05 \x01(\bR\x05steps\"\x85\x01\n" +
 	"\rStoredMetrics\x12-\n" +
 	"\x06series\x18\x01 \x03(\v2\x15.flow.v1.StoredSeriesR\x06series\x12\x1e\n" +
 	"\n" +
 	"resolution\x18\x02 \x01(\x03R\n" +
 	"resolution\x12%\n" +
-	"\x0erecorded_since\x18\x03 \x01(\x03R\rrecordedSince\"T\n" +
+	"\x0erecorded_since\x18\x03 \x01(\x03R\rrecordedSince\"\x80\x01\n" +
 	"\fStoredSeries\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\fR\x04rows\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x03R\x06queued\x12\x18\n" +
-	"\arunning\x18\x03 \x01(\x03R\arunning\"R\n" +
+	"\arunning\x18\x03 \x01(\x03R\arunning\x12*\n" +
+	"\x05steps\x18\xa8\x05 \x03(\v2\x13.flow.v1.StoredStepR\x05steps\"2\n" +
+	"\n" +
+	"StoredStep\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03row\x18\x02 \x01(\fR\x03row\"R\n" +
 	"\fBusiestQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x12\n" +
@@ -9016,7 +9101,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 113)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -9088,105 +9173,106 @@ var file_messages_peer_proto_goTypes = []any{
 	(*MetricsQuery)(nil),            // 67: flow.v1.MetricsQuery
 	(*StoredMetrics)(nil),           // 68: flow.v1.StoredMetrics
 	(*StoredSeries)(nil),            // 69: flow.v1.StoredSeries
-	(*BusiestQuery)(nil),            // 70: flow.v1.BusiestQuery
-	(*RankedSocket)(nil),            // 71: flow.v1.RankedSocket
-	(*ActivityQuery)(nil),           // 72: flow.v1.ActivityQuery
-	(*SocketActivity)(nil),          // 73: flow.v1.SocketActivity
-	(*PrintedQuery)(nil),            // 74: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),           // 75: flow.v1.PrintedAnswer
-	(*StagedManifest)(nil),          // 76: flow.v1.StagedManifest
-	(*PreviousCode)(nil),            // 77: flow.v1.PreviousCode
-	(*StoredVersions)(nil),          // 78: flow.v1.StoredVersions
-	(*StoredVersion)(nil),           // 79: flow.v1.StoredVersion
-	(*MapQuery)(nil),                // 80: flow.v1.MapQuery
-	(*NotificationsQuery)(nil),      // 81: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 82: flow.v1.ActorsQuery
-	(*CodeQuery)(nil),               // 83: flow.v1.CodeQuery
-	(*CodeRequest)(nil),             // 84: flow.v1.CodeRequest
-	(*StoredCode)(nil),              // 85: flow.v1.StoredCode
-	(*PinsQuery)(nil),               // 86: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 87: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 88: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 89: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 90: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 91: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 92: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 93: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 94: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 95: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 96: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 97: flow.v1.WorkerAssignment
-	(*WorkerProbeRequest)(nil),      // 98: flow.v1.WorkerProbeRequest
-	(*WorkerLeaveRequest)(nil),      // 99: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 100: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 101: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 102: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 103: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 104: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 105: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 106: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 107: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 108: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 109: flow.v1.LeaseStatus
-	nil,                             // 110: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 111: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 112: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 113: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 114: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 115: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 116: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 117: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 118: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 119: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 120: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 121: flow.v1.RepairCall
-	(*GetDemandRequest)(nil),        // 122: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 123: flow.v1.Sight
-	(CallState)(0),                  // 124: flow.v1.CallState
-	(*Progress)(nil),                // 125: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 126: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 127: flow.v1.DeadLetter
-	(*Call)(nil),                    // 128: flow.v1.Call
-	(*Gate)(nil),                    // 129: flow.v1.Gate
-	(*ScheduleState)(nil),           // 130: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 131: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 132: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 133: flow.v1.Replies
-	(*SinkProgress)(nil),            // 134: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 135: flow.v1.SourceReport
-	(*Pressure)(nil),                // 136: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 137: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 138: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 139: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 140: flow.v1.Journal
-	(*MapPage)(nil),                 // 141: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 142: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 143: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 144: flow.v1.BlobRecords
-	(*Recording)(nil),               // 145: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 146: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 147: flow.v1.EraseActor
-	(*Start)(nil),                   // 148: flow.v1.Start
-	(*Enqueue)(nil),                 // 149: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 150: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 151: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 152: flow.v1.Notice
-	(*LogPlace)(nil),                // 153: flow.v1.LogPlace
-	(*Manifest)(nil),                // 154: flow.v1.Manifest
-	(*Code)(nil),                    // 155: flow.v1.Code
-	(*Function)(nil),                // 156: flow.v1.Function
-	(*MapRange)(nil),                // 157: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 158: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 159: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 160: flow.v1.Object
-	(*Repository)(nil),              // 161: flow.v1.Repository
-	(*SetUpload)(nil),               // 162: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 163: flow.v1.BlobRecord
+	(*StoredStep)(nil),              // 70: flow.v1.StoredStep
+	(*BusiestQuery)(nil),            // 71: flow.v1.BusiestQuery
+	(*RankedSocket)(nil),            // 72: flow.v1.RankedSocket
+	(*ActivityQuery)(nil),           // 73: flow.v1.ActivityQuery
+	(*SocketActivity)(nil),          // 74: flow.v1.SocketActivity
+	(*PrintedQuery)(nil),            // 75: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),           // 76: flow.v1.PrintedAnswer
+	(*StagedManifest)(nil),          // 77: flow.v1.StagedManifest
+	(*PreviousCode)(nil),            // 78: flow.v1.PreviousCode
+	(*StoredVersions)(nil),          // 79: flow.v1.StoredVersions
+	(*StoredVersion)(nil),           // 80: flow.v1.StoredVersion
+	(*MapQuery)(nil),                // 81: flow.v1.MapQuery
+	(*NotificationsQuery)(nil),      // 82: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 83: flow.v1.ActorsQuery
+	(*CodeQuery)(nil),               // 84: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 85: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 86: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 87: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 88: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 89: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 90: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 91: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 92: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 93: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 94: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 95: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 96: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 97: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 98: flow.v1.WorkerAssignment
+	(*WorkerProbeRequest)(nil),      // 99: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 100: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 101: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 102: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 103: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 104: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 105: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 106: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 107: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 108: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 109: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 110: flow.v1.LeaseStatus
+	nil,                             // 111: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 112: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 113: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 114: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 115: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 116: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 117: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 118: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 119: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 120: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 121: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 122: flow.v1.RepairCall
+	(*GetDemandRequest)(nil),        // 123: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 124: flow.v1.Sight
+	(CallState)(0),                  // 125: flow.v1.CallState
+	(*Progress)(nil),                // 126: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 127: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 128: flow.v1.DeadLetter
+	(*Call)(nil),                    // 129: flow.v1.Call
+	(*Gate)(nil),                    // 130: flow.v1.Gate
+	(*ScheduleState)(nil),           // 131: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 132: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 133: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 134: flow.v1.Replies
+	(*SinkProgress)(nil),            // 135: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 136: flow.v1.SourceReport
+	(*Pressure)(nil),                // 137: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 138: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 139: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 140: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 141: flow.v1.Journal
+	(*MapPage)(nil),                 // 142: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 143: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 144: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 145: flow.v1.BlobRecords
+	(*Recording)(nil),               // 146: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 147: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 148: flow.v1.EraseActor
+	(*Start)(nil),                   // 149: flow.v1.Start
+	(*Enqueue)(nil),                 // 150: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 151: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 152: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 153: flow.v1.Notice
+	(*LogPlace)(nil),                // 154: flow.v1.LogPlace
+	(*Manifest)(nil),                // 155: flow.v1.Manifest
+	(*Code)(nil),                    // 156: flow.v1.Code
+	(*Function)(nil),                // 157: flow.v1.Function
+	(*MapRange)(nil),                // 158: flow.v1.MapRange
+	(*ActorFilter)(nil),             // 159: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 160: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 161: flow.v1.Object
+	(*Repository)(nil),              // 162: flow.v1.Repository
+	(*SetUpload)(nil),               // 163: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 164: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	113, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	114, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	114, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	115, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -9195,136 +9281,137 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	61,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	62,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	115, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	116, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	116, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	117, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	117, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	118, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	118, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	82,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	119, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	120, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	121, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
-	86,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	83,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	119, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	83,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	120, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	121, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	122, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	87,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	84,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	32,  // 29: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
 	35,  // 30: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	80,  // 31: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	81,  // 32: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	81,  // 31: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	82,  // 32: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
 	67,  // 33: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	70,  // 34: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	72,  // 35: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	71,  // 34: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	73,  // 35: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
 	8,   // 36: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	101, // 37: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	102, // 38: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	89,  // 39: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	102, // 37: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	103, // 38: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	90,  // 39: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
 	20,  // 40: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	108, // 41: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	87,  // 42: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	122, // 43: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	114, // 44: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	123, // 45: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	110, // 46: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	111, // 47: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	124, // 48: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	125, // 49: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	112, // 50: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	109, // 41: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	88,  // 42: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	123, // 43: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	115, // 44: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	124, // 45: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	111, // 46: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	112, // 47: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	125, // 48: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	126, // 49: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	113, // 50: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	19,  // 51: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	16,  // 52: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	126, // 53: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	127, // 54: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	128, // 55: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	127, // 53: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	128, // 54: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	129, // 55: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	36,  // 56: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	37,  // 57: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	129, // 58: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	130, // 58: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	25,  // 59: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	130, // 60: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	131, // 60: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	30,  // 61: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	28,  // 62: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	131, // 63: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	132, // 64: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	133, // 65: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	134, // 66: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	135, // 67: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	136, // 68: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	132, // 63: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	133, // 64: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	134, // 65: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	135, // 66: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	136, // 67: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	137, // 68: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	11,  // 69: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	18,  // 70: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	137, // 71: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	138, // 72: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	139, // 73: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	140, // 74: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	113, // 75: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	88,  // 76: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	85,  // 77: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	138, // 71: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	139, // 72: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	140, // 73: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	141, // 74: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	114, // 75: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	89,  // 76: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	86,  // 77: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
 	33,  // 78: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
 	35,  // 79: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	141, // 80: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	142, // 81: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	142, // 80: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	143, // 81: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	68,  // 82: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	71,  // 83: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	73,  // 84: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	72,  // 83: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	74,  // 84: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	9,   // 85: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	143, // 86: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	144, // 87: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	103, // 88: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	145, // 89: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	90,  // 90: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	109, // 91: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	146, // 92: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	147, // 93: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	144, // 86: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	145, // 87: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	104, // 88: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	146, // 89: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	91,  // 90: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	110, // 91: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	147, // 92: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	148, // 93: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
 	34,  // 94: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	128, // 95: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	128, // 96: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	128, // 97: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	148, // 98: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	129, // 95: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	129, // 96: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	129, // 97: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	149, // 98: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	46,  // 99: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	46,  // 100: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	149, // 101: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	128, // 102: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	150, // 101: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	129, // 102: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	53,  // 103: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	150, // 104: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	151, // 105: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	152, // 106: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	151, // 104: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	152, // 105: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	153, // 106: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	69,  // 107: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	153, // 108: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	153, // 109: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	125, // 110: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	154, // 111: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	154, // 112: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	155, // 113: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	156, // 114: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	79,  // 115: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	155, // 116: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	157, // 117: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	158, // 118: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	83,  // 119: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	155, // 120: flow.v1.Pin.code:type_name -> flow.v1.Code
-	159, // 121: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	93,  // 122: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	93,  // 123: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	151, // 124: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	160, // 125: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	161, // 126: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	97,  // 127: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	160, // 128: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	96,  // 129: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	160, // 130: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	160, // 131: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	160, // 132: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	162, // 133: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	163, // 134: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 135: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	136, // [136:136] is the sub-list for method output_type
-	136, // [136:136] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	136, // [136:136] is the sub-list for extension extendee
-	0,   // [0:136] is the sub-list for field type_name
+	70,  // 108: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	154, // 109: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	154, // 110: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	126, // 111: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	155, // 112: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	155, // 113: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	156, // 114: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	157, // 115: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	80,  // 116: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	156, // 117: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	158, // 118: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	159, // 119: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	84,  // 120: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	156, // 121: flow.v1.Pin.code:type_name -> flow.v1.Code
+	160, // 122: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	94,  // 123: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	94,  // 124: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	152, // 125: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	161, // 126: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	162, // 127: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	98,  // 128: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	161, // 129: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	97,  // 130: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	161, // 131: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	161, // 132: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	161, // 133: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	163, // 134: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	164, // 135: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 136: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	137, // [137:137] is the sub-list for method output_type
+	137, // [137:137] is the sub-list for method input_type
+	137, // [137:137] is the sub-list for extension type_name
+	137, // [137:137] is the sub-list for extension extendee
+	0,   // [0:137] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -9383,8 +9470,8 @@ func file_messages_peer_proto_init() {
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[59].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[82].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[100].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[83].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[101].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -9396,7 +9483,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   113,
+			NumMessages:   114,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -8,6 +8,9 @@ const (
 	MaxTurnItems = 4096 // items that one turn emits
 )
 
+// MaxMeasuredSteps is the number of a durable function's step names that have metrics of their own.
+const MaxMeasuredSteps = 64
+
 // stepsSuffix follows the ID of a durable function's socket in the ID of the socket of its steps.
 const stepsSuffix = "/steps"
 

@@ -454,6 +454,8 @@ export interface ListCallsRequest {
   stalled?: boolean;
   tags?: string[];
   approvals?: boolean;
+  noSteps?: boolean;
+  roots?: boolean;
 }
 
 export interface Sight {
@@ -486,6 +488,9 @@ export interface FindCallsRequest {
   pageToken?: string;
   key?: string;
   row?: OutboxRow;
+  tags?: string[];
+  noSteps?: boolean;
+  mailboxKey?: string;
 }
 
 export interface OutboxRow {
@@ -2682,6 +2687,7 @@ export interface QueryMetricsRequest {
   until?: string;
   step?: number;
   busiest?: number;
+  steps?: boolean;
 }
 
 export interface MetricsReport {
@@ -2698,6 +2704,7 @@ export interface MetricSeries {
   summary?: MetricPoint;
   queued?: string;
   running?: string;
+  steps?: StepMetrics[];
 }
 
 export interface MetricPoint {
@@ -2718,6 +2725,11 @@ export interface Latency {
   p95?: string;
   p99?: string;
   max?: string;
+}
+
+export interface StepMetrics {
+  name?: string;
+  summary?: MetricPoint;
 }
 
 export interface GetHealthRequest {
