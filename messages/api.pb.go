@@ -16385,7 +16385,9 @@ type SlotInfo struct {
 	// The units of named resources that the slot's worker holds while its process exists.
 	Resources map[string]float64 `protobuf:"bytes,91,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// The number of running calls, if the row describes a process that calls share. Otherwise 0.
-	Running       int32 `protobuf:"varint,500,opt,name=running,proto3" json:"running,omitempty"`
+	Running int32 `protobuf:"varint,500,opt,name=running,proto3" json:"running,omitempty"`
+	// The running calls that ignore their cancellation, on a node that cannot kill them.
+	StuckCalls    []*StuckCall `protobuf:"bytes,510,rep,name=stuck_calls,json=stuckCalls,proto3" json:"stuck_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -16539,6 +16541,76 @@ func (x *SlotInfo) GetRunning() int32 {
 	return 0
 }
 
+func (x *SlotInfo) GetStuckCalls() []*StuckCall {
+	if x != nil {
+		return x.StuckCalls
+	}
+	return nil
+}
+
+// A call whose handler has not returned, although it was cancelled or has exceeded its time limit.
+type StuckCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
+	// When the handler's context was cancelled, in Unix microseconds.
+	Since         int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StuckCall) Reset() {
+	*x = StuckCall{}
+	mi := &file_messages_api_proto_msgTypes[201]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StuckCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StuckCall) ProtoMessage() {}
+
+func (x *StuckCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[201]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
+func (*StuckCall) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
+}
+
+func (x *StuckCall) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *StuckCall) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *StuckCall) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 type GetHistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name or ID. Defaults to all sockets.
@@ -16552,7 +16624,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16564,7 +16636,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16577,7 +16649,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -16611,7 +16683,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16623,7 +16695,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16636,7 +16708,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -16675,7 +16747,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16687,7 +16759,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16700,7 +16772,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -16722,7 +16794,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16734,7 +16806,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16747,7 +16819,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -16807,7 +16879,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16819,7 +16891,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16832,7 +16904,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16898,7 +16970,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16910,7 +16982,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16923,7 +16995,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16960,7 +17032,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16972,7 +17044,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16985,7 +17057,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -17023,7 +17095,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17035,7 +17107,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17048,7 +17120,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -17099,7 +17171,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17111,7 +17183,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17124,7 +17196,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -17202,7 +17274,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17214,7 +17286,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17227,7 +17299,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -17295,7 +17367,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17307,7 +17379,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17320,7 +17392,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -17393,7 +17465,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17405,7 +17477,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17418,7 +17490,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -17454,7 +17526,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17466,7 +17538,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17479,7 +17551,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -17510,7 +17582,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17522,7 +17594,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17535,7 +17607,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -17567,7 +17639,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17579,7 +17651,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17592,7 +17664,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 type DescribeResponse struct {
@@ -17604,7 +17676,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17616,7 +17688,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17629,7 +17701,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -17651,7 +17723,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17663,7 +17735,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17676,7 +17748,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *TableInfo) GetName() string {
@@ -17715,7 +17787,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17727,7 +17799,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17740,7 +17812,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -17781,7 +17853,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17793,7 +17865,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17806,7 +17878,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17829,7 +17901,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17841,7 +17913,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17854,7 +17926,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17892,7 +17964,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17904,7 +17976,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17917,7 +17989,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17963,7 +18035,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17975,7 +18047,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17988,7 +18060,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -18055,7 +18127,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18067,7 +18139,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18080,7 +18152,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 type ListFlowsResponse struct {
@@ -18094,7 +18166,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18106,7 +18178,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18119,7 +18191,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -18154,7 +18226,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18166,7 +18238,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18179,7 +18251,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -18230,7 +18302,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18242,7 +18314,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18255,7 +18327,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -18282,7 +18354,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18294,7 +18366,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18307,7 +18379,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -18327,7 +18399,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18339,7 +18411,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18352,7 +18424,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -18375,7 +18447,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18387,7 +18459,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18400,7 +18472,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Commit) GetHash() string {
@@ -18448,7 +18520,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18460,7 +18532,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18473,7 +18545,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -18514,7 +18586,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18526,7 +18598,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18539,7 +18611,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -18565,7 +18637,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18577,7 +18649,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18590,7 +18662,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -18631,7 +18703,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18643,7 +18715,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18656,7 +18728,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -18674,7 +18746,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18686,7 +18758,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18699,7 +18771,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 type ListRepositoriesResponse struct {
@@ -18712,7 +18784,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18724,7 +18796,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18737,7 +18809,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -18757,7 +18829,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18769,7 +18841,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18782,7 +18854,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -18800,7 +18872,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18812,7 +18884,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18825,7 +18897,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 type ListVersionsRequest struct {
@@ -18839,7 +18911,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18851,7 +18923,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18864,7 +18936,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18891,7 +18963,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18903,7 +18975,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18916,7 +18988,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18937,7 +19009,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18949,7 +19021,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18962,7 +19034,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18993,7 +19065,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19005,7 +19077,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19018,7 +19090,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -19052,7 +19124,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19064,7 +19136,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19077,7 +19149,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -19097,7 +19169,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19109,7 +19181,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19122,7 +19194,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -19149,7 +19221,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19161,7 +19233,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19174,7 +19246,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -19215,7 +19287,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19227,7 +19299,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19240,7 +19312,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -19334,7 +19406,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19346,7 +19418,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19359,7 +19431,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *BlobShare) GetName() string {
@@ -20742,7 +20814,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05slots\x18\x03 \x03(\v2\x11.flow.v1.SlotInfoR\x05slots\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
 	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x14\n" +
-	"\x05fsync\x18\x06 \x01(\x03R\x05fsync\"\xaf\x04\n" +
+	"\x05fsync\x18\x06 \x01(\x03R\x05fsync\"\xe5\x04\n" +
 	"\bSlotInfo\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x05R\x06number\x12\x14\n" +
@@ -20761,10 +20833,16 @@ const file_messages_api_proto_rawDesc = "" +
 	"\flacks_memory\x18\x0e \x01(\bR\vlacksMemory\x12%\n" +
 	"\x0elacks_resource\x18Z \x01(\tR\rlacksResource\x12>\n" +
 	"\tresources\x18[ \x03(\v2 .flow.v1.SlotInfo.ResourcesEntryR\tresources\x12\x19\n" +
-	"\arunning\x18\xf4\x03 \x01(\x05R\arunning\x1a<\n" +
+	"\arunning\x18\xf4\x03 \x01(\x05R\arunning\x124\n" +
+	"\vstuck_calls\x18\xfe\x03 \x03(\v2\x12.flow.v1.StuckCallR\n" +
+	"stuckCalls\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"A\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"I\n" +
+	"\tStuckCall\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\"A\n" +
 	"\x11GetHistoryRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\"\x88\x01\n" +
@@ -21116,7 +21194,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 259)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 260)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -21320,111 +21398,112 @@ var file_messages_api_proto_goTypes = []any{
 	(*ListSlotsResponse)(nil),           // 199: flow.v1.ListSlotsResponse
 	(*NodeSlots)(nil),                   // 200: flow.v1.NodeSlots
 	(*SlotInfo)(nil),                    // 201: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 202: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 203: flow.v1.History
-	(*GetRatesRequest)(nil),             // 204: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 205: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 206: flow.v1.Minute
-	(*ExportRequest)(nil),               // 207: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 208: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 209: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 210: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 211: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 212: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 213: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 214: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 215: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 216: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 217: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 218: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 219: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 220: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 221: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 222: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 223: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 224: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 225: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 226: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 227: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 228: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 229: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 230: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 231: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 232: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 233: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 234: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 235: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 236: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 237: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 238: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 239: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 240: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 241: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 242: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 243: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 244: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 245: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 246: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 247: flow.v1.BlobShare
-	nil,                                 // 248: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 249: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 250: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 251: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 252: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 253: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 254: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 255: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 256: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 257: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 258: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 259: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 260: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 261: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 262: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 263: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 264: flow.v1.Turn
-	(*TurnInput)(nil),                   // 265: flow.v1.TurnInput
-	(*Code)(nil),                        // 266: flow.v1.Code
-	(FunctionKind)(0),                   // 267: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 268: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 269: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 270: flow.v1.Arrival
-	(*Failure)(nil),                     // 271: flow.v1.Failure
-	(*Event)(nil),                       // 272: flow.v1.Event
-	(*Arguments)(nil),                   // 273: flow.v1.Arguments
-	(*Awaited)(nil),                     // 274: flow.v1.Awaited
-	(*Progress)(nil),                    // 275: flow.v1.Progress
-	(*Object)(nil),                      // 276: flow.v1.Object
-	(Kind)(0),                           // 277: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 278: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 279: flow.v1.Processor
-	(*Function)(nil),                    // 280: flow.v1.Function
-	(*Point)(nil),                       // 281: flow.v1.Point
-	(*BackupStatus)(nil),                // 282: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 283: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 284: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 285: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 286: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 287: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 288: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 289: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 290: flow.v1.MapPage
+	(*StuckCall)(nil),                   // 202: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 203: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 204: flow.v1.History
+	(*GetRatesRequest)(nil),             // 205: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 206: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 207: flow.v1.Minute
+	(*ExportRequest)(nil),               // 208: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 209: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 210: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 211: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 212: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 213: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 214: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 215: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 216: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 217: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 218: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 219: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 220: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 221: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 222: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 223: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 224: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 225: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 226: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 227: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 228: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 229: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 230: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 231: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 232: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 233: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 234: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 235: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 236: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 237: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 238: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 239: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 240: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 241: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 242: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 243: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 244: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 245: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 246: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 247: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 248: flow.v1.BlobShare
+	nil,                                 // 249: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 250: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 251: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 252: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 253: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 254: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 255: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 256: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 257: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 258: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 259: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 260: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 261: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 262: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 263: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 264: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 265: flow.v1.Turn
+	(*TurnInput)(nil),                   // 266: flow.v1.TurnInput
+	(*Code)(nil),                        // 267: flow.v1.Code
+	(FunctionKind)(0),                   // 268: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 269: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 270: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 271: flow.v1.Arrival
+	(*Failure)(nil),                     // 272: flow.v1.Failure
+	(*Event)(nil),                       // 273: flow.v1.Event
+	(*Arguments)(nil),                   // 274: flow.v1.Arguments
+	(*Awaited)(nil),                     // 275: flow.v1.Awaited
+	(*Progress)(nil),                    // 276: flow.v1.Progress
+	(*Object)(nil),                      // 277: flow.v1.Object
+	(Kind)(0),                           // 278: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 279: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 280: flow.v1.Processor
+	(*Function)(nil),                    // 281: flow.v1.Function
+	(*Point)(nil),                       // 282: flow.v1.Point
+	(*BackupStatus)(nil),                // 283: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 284: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 285: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 286: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 287: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 288: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 289: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 290: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 291: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	248, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	249, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	250, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	249, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	250, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	251, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	103, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	251, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	252, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	68,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	252, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	253, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	254, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	253, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	254, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	255, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	28,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	28,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -21438,73 +21517,73 @@ var file_messages_api_proto_depIdxs = []int32{
 	52,  // 24: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	40,  // 25: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	41,  // 26: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	260, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	261, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	49,  // 28: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	36,  // 29: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	53,  // 30: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	261, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	262, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	262, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	263, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	60,  // 33: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	263, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	264, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
 	103, // 35: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	264, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	265, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	265, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	262, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	265, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	266, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	266, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	263, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	103, // 40: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	266, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
-	264, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	264, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	266, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	267, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
+	265, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	265, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	267, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	65,  // 45: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	267, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	255, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	268, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	268, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	256, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	269, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	68,  // 49: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	268, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	269, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	68,  // 51: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	74,  // 52: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	69,  // 53: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	71,  // 54: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	76,  // 55: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	269, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	270, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	68,  // 57: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	78,  // 58: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	80,  // 59: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	103, // 60: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	269, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	270, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	83,  // 62: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	68,  // 63: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	69,  // 64: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	84,  // 65: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	103, // 66: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	269, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	270, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	85,  // 68: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	87,  // 69: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	270, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	271, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	103, // 71: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	68,  // 72: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	95,  // 73: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	269, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	270, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	100, // 75: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 76: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
 	102, // 77: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	269, // 78: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	271, // 79: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	272, // 80: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	273, // 81: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	270, // 78: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	272, // 79: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	273, // 80: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	274, // 81: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	68,  // 82: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	274, // 83: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	275, // 84: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	267, // 85: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	268, // 86: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	275, // 83: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	276, // 84: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	268, // 85: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	269, // 86: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	106, // 87: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	103, // 88: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	256, // 89: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	257, // 89: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	111, // 90: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	269, // 91: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	270, // 91: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	114, // 92: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	269, // 93: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	270, // 93: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	68,  // 94: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	118, // 95: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	103, // 96: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
@@ -21513,41 +21592,41 @@ var file_messages_api_proto_depIdxs = []int32{
 	69,  // 99: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
 	103, // 100: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
 	103, // 101: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	276, // 102: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	277, // 103: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	276, // 104: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	277, // 105: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	277, // 106: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	277, // 102: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	278, // 103: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	277, // 104: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	278, // 105: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	278, // 106: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	68,  // 107: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	276, // 108: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	277, // 108: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	68,  // 109: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	276, // 110: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	276, // 111: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	277, // 110: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	277, // 111: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	86,  // 112: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	278, // 113: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	279, // 113: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
 	130, // 114: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	277, // 115: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	278, // 115: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	68,  // 116: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	276, // 117: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	277, // 117: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	68,  // 118: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	279, // 119: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	280, // 120: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	280, // 119: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	281, // 120: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	136, // 121: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
 	144, // 122: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	257, // 123: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	258, // 123: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
 	147, // 124: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	149, // 125: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	148, // 126: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
 	156, // 127: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	87,  // 128: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	281, // 129: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	276, // 130: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	282, // 129: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	277, // 130: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
 	154, // 131: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	282, // 132: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	283, // 133: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	283, // 132: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	284, // 133: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
 	152, // 134: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
 	153, // 135: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	284, // 136: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	285, // 136: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
 	103, // 137: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
 	161, // 138: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
 	162, // 139: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
@@ -21559,270 +21638,271 @@ var file_messages_api_proto_depIdxs = []int32{
 	188, // 145: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
 	189, // 146: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
 	189, // 147: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	277, // 148: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	285, // 149: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	278, // 148: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	286, // 149: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
 	200, // 150: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
 	201, // 151: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	258, // 152: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	206, // 153: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	220, // 154: flow.v1.History.rates:type_name -> flow.v1.Rates
-	209, // 155: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	68,  // 156: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	277, // 157: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	209, // 158: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	212, // 159: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	68,  // 160: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	277, // 161: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	213, // 162: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	218, // 163: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	219, // 164: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	259, // 165: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	223, // 166: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	226, // 167: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	286, // 168: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	230, // 169: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	287, // 170: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	288, // 171: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	289, // 172: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	242, // 173: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	244, // 174: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	281, // 175: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	247, // 176: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	247, // 177: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	247, // 178: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	69,  // 179: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	69,  // 180: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	71,  // 181: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	73,  // 182: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	77,  // 183: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	81,  // 184: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	84,  // 185: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	88,  // 186: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	89,  // 187: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	91,  // 188: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	117, // 189: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	120, // 190: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	123, // 191: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	92,  // 192: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	93,  // 193: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	96,  // 194: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	104, // 195: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	221, // 196: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	107, // 197: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	108, // 198: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	109, // 199: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	112, // 200: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	115, // 201: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	97,  // 202: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	98,  // 203: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	155, // 204: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	157, // 205: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	159, // 206: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	163, // 207: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 208: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	125, // 209: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	126, // 210: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	127, // 211: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	128, // 212: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	131, // 213: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	128, // 214: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	133, // 215: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	134, // 216: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	137, // 217: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	139, // 218: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	140, // 219: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	141, // 220: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	142, // 221: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	145, // 222: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	150, // 223: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	198, // 224: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	202, // 225: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	204, // 226: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	224, // 227: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	227, // 228: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	228, // 229: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	239, // 230: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	231, // 231: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	233, // 232: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	235, // 233: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	237, // 234: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	241, // 235: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	245, // 236: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	166, // 237: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	168, // 238: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	169, // 239: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	170, // 240: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	171, // 241: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	172, // 242: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	173, // 243: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	175, // 244: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	177, // 245: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	179, // 246: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	181, // 247: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	182, // 248: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	184, // 249: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	194, // 250: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	196, // 251: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	190, // 252: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	192, // 253: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	186, // 254: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 255: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 256: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 257: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 258: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 259: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 260: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 261: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 262: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	69,  // 263: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 264: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 265: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 266: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	34,  // 267: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	37,  // 268: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	38,  // 269: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	42,  // 270: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	43,  // 271: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	45,  // 272: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	46,  // 273: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	47,  // 274: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	50,  // 275: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	51,  // 276: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	54,  // 277: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	55,  // 278: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	56,  // 279: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	58,  // 280: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	61,  // 281: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	63,  // 282: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	66,  // 283: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 284: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 285: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 286: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 287: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	214, // 288: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	216, // 289: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	207, // 290: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	210, // 291: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	210, // 292: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	103, // 293: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	70,  // 294: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	72,  // 295: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	75,  // 296: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	79,  // 297: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	82,  // 298: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	85,  // 299: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	103, // 300: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	90,  // 301: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	103, // 302: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	119, // 303: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	122, // 304: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	124, // 305: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	103, // 306: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	94,  // 307: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	101, // 308: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	105, // 309: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	222, // 310: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	106, // 311: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	106, // 312: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	110, // 313: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	113, // 314: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	116, // 315: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	100, // 316: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	99,  // 317: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	156, // 318: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	158, // 319: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	160, // 320: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	164, // 321: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 322: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	129, // 323: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	129, // 324: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	129, // 325: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	129, // 326: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	132, // 327: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	129, // 328: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	129, // 329: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	135, // 330: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	138, // 331: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	144, // 332: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 333: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 334: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	143, // 335: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	146, // 336: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	151, // 337: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	199, // 338: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	203, // 339: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	205, // 340: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	225, // 341: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	129, // 342: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	229, // 343: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	240, // 344: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	232, // 345: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	234, // 346: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	236, // 347: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	238, // 348: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	144, // 349: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	246, // 350: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	167, // 351: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	129, // 352: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	129, // 353: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	129, // 354: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	129, // 355: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	176, // 356: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	174, // 357: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	176, // 358: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	178, // 359: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	180, // 360: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	176, // 361: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	183, // 362: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	185, // 363: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	195, // 364: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	197, // 365: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	191, // 366: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	193, // 367: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	187, // 368: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	70,  // 369: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	103, // 370: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	103, // 371: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	103, // 372: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	70,  // 373: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 374: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 375: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 376: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 377: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 378: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 379: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 380: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	35,  // 381: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	36,  // 382: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	39,  // 383: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	39,  // 384: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	44,  // 385: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	52,  // 386: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	290, // 387: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	48,  // 388: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	52,  // 389: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	52,  // 390: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	60,  // 391: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	60,  // 392: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	57,  // 393: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	59,  // 394: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	62,  // 395: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	64,  // 396: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	67,  // 397: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 398: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 399: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	31,  // 400: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 401: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	215, // 402: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	217, // 403: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	208, // 404: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	211, // 405: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	211, // 406: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	293, // [293:407] is the sub-list for method output_type
-	179, // [179:293] is the sub-list for method input_type
-	179, // [179:179] is the sub-list for extension type_name
-	179, // [179:179] is the sub-list for extension extendee
-	0,   // [0:179] is the sub-list for field type_name
+	259, // 152: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	202, // 153: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	207, // 154: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	221, // 155: flow.v1.History.rates:type_name -> flow.v1.Rates
+	210, // 156: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	68,  // 157: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	278, // 158: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	210, // 159: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	213, // 160: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	68,  // 161: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	278, // 162: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	214, // 163: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	219, // 164: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	220, // 165: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	260, // 166: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	224, // 167: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	227, // 168: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	287, // 169: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	231, // 170: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	288, // 171: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	289, // 172: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	290, // 173: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	243, // 174: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	245, // 175: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	282, // 176: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	248, // 177: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	248, // 178: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	248, // 179: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	69,  // 180: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	69,  // 181: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	71,  // 182: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	73,  // 183: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	77,  // 184: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	81,  // 185: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	84,  // 186: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	88,  // 187: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	89,  // 188: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	91,  // 189: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	117, // 190: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	120, // 191: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	123, // 192: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	92,  // 193: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	93,  // 194: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	96,  // 195: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	104, // 196: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	222, // 197: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	107, // 198: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	108, // 199: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	109, // 200: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	112, // 201: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	115, // 202: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	97,  // 203: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	98,  // 204: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	155, // 205: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	157, // 206: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	159, // 207: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	163, // 208: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 209: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	125, // 210: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	126, // 211: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	127, // 212: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	128, // 213: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	131, // 214: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	128, // 215: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	133, // 216: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	134, // 217: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	137, // 218: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	139, // 219: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	140, // 220: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	141, // 221: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	142, // 222: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	145, // 223: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	150, // 224: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	198, // 225: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	203, // 226: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	205, // 227: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	225, // 228: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	228, // 229: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	229, // 230: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	240, // 231: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	232, // 232: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	234, // 233: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	236, // 234: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	238, // 235: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	242, // 236: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	246, // 237: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	166, // 238: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	168, // 239: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	169, // 240: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	170, // 241: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	171, // 242: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	172, // 243: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	173, // 244: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	175, // 245: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	177, // 246: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	179, // 247: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	181, // 248: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	182, // 249: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	184, // 250: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	194, // 251: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	196, // 252: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	190, // 253: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	192, // 254: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	186, // 255: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 256: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 257: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 258: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 259: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 260: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 261: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 262: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 263: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	69,  // 264: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 265: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 266: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 267: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	34,  // 268: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	37,  // 269: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	38,  // 270: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	42,  // 271: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	43,  // 272: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	45,  // 273: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	46,  // 274: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	47,  // 275: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	50,  // 276: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	51,  // 277: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	54,  // 278: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	55,  // 279: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	56,  // 280: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	58,  // 281: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	61,  // 282: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	63,  // 283: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	66,  // 284: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 285: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 286: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 287: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 288: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	215, // 289: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	217, // 290: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	208, // 291: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	211, // 292: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	211, // 293: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	103, // 294: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	70,  // 295: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	72,  // 296: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	75,  // 297: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	79,  // 298: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	82,  // 299: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	85,  // 300: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	103, // 301: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	90,  // 302: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	103, // 303: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	119, // 304: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	122, // 305: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	124, // 306: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	103, // 307: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	94,  // 308: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	101, // 309: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	105, // 310: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	223, // 311: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	106, // 312: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	106, // 313: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	110, // 314: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	113, // 315: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	116, // 316: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	100, // 317: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	99,  // 318: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	156, // 319: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	158, // 320: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	160, // 321: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	164, // 322: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 323: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	129, // 324: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	129, // 325: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	129, // 326: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	129, // 327: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	132, // 328: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	129, // 329: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	129, // 330: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	135, // 331: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	138, // 332: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	144, // 333: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 334: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 335: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	143, // 336: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	146, // 337: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	151, // 338: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	199, // 339: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	204, // 340: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	206, // 341: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	226, // 342: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	129, // 343: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	230, // 344: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	241, // 345: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	233, // 346: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	235, // 347: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	237, // 348: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	239, // 349: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	144, // 350: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	247, // 351: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	167, // 352: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	129, // 353: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	129, // 354: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	129, // 355: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	129, // 356: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	176, // 357: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	174, // 358: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	176, // 359: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	178, // 360: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	180, // 361: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	176, // 362: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	183, // 363: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	185, // 364: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	195, // 365: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	197, // 366: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	191, // 367: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	193, // 368: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	187, // 369: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	70,  // 370: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	103, // 371: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	103, // 372: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	103, // 373: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	70,  // 374: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 375: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 376: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 377: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 378: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 379: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 380: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 381: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	35,  // 382: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	36,  // 383: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	39,  // 384: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	39,  // 385: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	44,  // 386: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	52,  // 387: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	291, // 388: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	48,  // 389: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	52,  // 390: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	52,  // 391: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	60,  // 392: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	60,  // 393: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	57,  // 394: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	59,  // 395: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	62,  // 396: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	64,  // 397: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	67,  // 398: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 399: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 400: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	31,  // 401: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 402: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	216, // 403: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	218, // 404: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	209, // 405: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	212, // 406: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	212, // 407: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	294, // [294:408] is the sub-list for method output_type
+	180, // [180:294] is the sub-list for method input_type
+	180, // [180:180] is the sub-list for extension type_name
+	180, // [180:180] is the sub-list for extension extendee
+	0,   // [0:180] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -21845,14 +21925,14 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[125].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[146].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[204].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[205].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   259,
+			NumMessages:   260,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

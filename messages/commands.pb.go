@@ -5162,12 +5162,13 @@ type Grant struct {
 	Slot          string                 `protobuf:"bytes,2,opt,name=slot,proto3" json:"slot,omitempty"`           // unique in the session
 	Processor     string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"` // processor id
 	Commit        string                 `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
-	Window        uint32                 `protobuf:"varint,5,opt,name=window,proto3" json:"window,omitempty"`                        // calls it may hold, the running one included; 0: no new ones
-	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`                             // node name, for events
-	Spare         bool                   `protobuf:"varint,7,opt,name=spare,proto3" json:"spare,omitempty"`                          // it takes a call only when no slot of the processor's own nodes is free
-	LostAfter     int64                  `protobuf:"varint,8,opt,name=lost_after,json=lostAfter,proto3" json:"lost_after,omitempty"` // the processor's, in milliseconds; if set, the slot fences its attempts
-	Beat          bool                   `protobuf:"varint,22,opt,name=beat,proto3" json:"beat,omitempty"`                           // it takes only calls of CeleryBeatFunction; from LevelBeatSlots on
-	Kind          SlotKind               `protobuf:"varint,23,opt,name=kind,proto3,enum=flow.v1.SlotKind" json:"kind,omitempty"`     // from LevelConcurrency on; a slot never changes its kind
+	Window        uint32                 `protobuf:"varint,5,opt,name=window,proto3" json:"window,omitempty"`                         // calls it may hold, the running one included; 0: no new ones
+	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`                              // node name, for events
+	Spare         bool                   `protobuf:"varint,7,opt,name=spare,proto3" json:"spare,omitempty"`                           // it takes a call only when no slot of the processor's own nodes is free
+	LostAfter     int64                  `protobuf:"varint,8,opt,name=lost_after,json=lostAfter,proto3" json:"lost_after,omitempty"`  // the processor's, in milliseconds; if set, the slot fences its attempts
+	Beat          bool                   `protobuf:"varint,22,opt,name=beat,proto3" json:"beat,omitempty"`                            // it takes only calls of CeleryBeatFunction; from LevelBeatSlots on
+	Kind          SlotKind               `protobuf:"varint,23,opt,name=kind,proto3,enum=flow.v1.SlotKind" json:"kind,omitempty"`      // from LevelConcurrency on; a slot never changes its kind
+	InProcess     bool                   `protobuf:"varint,24,opt,name=in_process,json=inProcess,proto3" json:"in_process,omitempty"` // a call can end the node's process; from LevelEmbeddedServers on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5270,6 +5271,13 @@ func (x *Grant) GetKind() SlotKind {
 		return x.Kind
 	}
 	return SlotKind_SLOT_ORDINARY
+}
+
+func (x *Grant) GetInProcess() bool {
+	if x != nil {
+		return x.InProcess
+	}
+	return false
 }
 
 // Revoke takes a slot back. Leases it still holds are queued again, uncharged.
@@ -12234,6 +12242,7 @@ type NodeInfo struct {
 	Zone          string                 `protobuf:"bytes,100,opt,name=zone,proto3" json:"zone,omitempty"`
 	Resources     map[string]uint32      `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // units that it offers, by resource
 	External      *ExternalCode          `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"`                                                                             // from LevelExternal on
+	Embedded      *ExternalCode          `protobuf:"bytes,401,opt,name=embedded,proto3" json:"embedded,omitempty"`                                                                             // of an embedded server, which has the role server below LevelEmbeddedServers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12474,6 +12483,13 @@ func (x *NodeInfo) GetResources() map[string]uint32 {
 func (x *NodeInfo) GetExternal() *ExternalCode {
 	if x != nil {
 		return x.External
+	}
+	return nil
+}
+
+func (x *NodeInfo) GetEmbedded() *ExternalCode {
+	if x != nil {
+		return x.Embedded
 	}
 	return nil
 }
@@ -17979,7 +17995,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy:\f\x8a\xb5\x18\b\b\x02\x10\x01\x18\x01 \x01\"B\n" +
 	"\vEnqueueLane\x12%\n" +
-	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\x95\x02\n" +
+	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\xb4\x02\n" +
 	"\x05Grant\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x1c\n" +
@@ -17991,7 +18007,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"lost_after\x18\b \x01(\x03R\tlostAfter\x12\x12\n" +
 	"\x04beat\x18\x16 \x01(\bR\x04beat\x12%\n" +
-	"\x04kind\x18\x17 \x01(\x0e2\x11.flow.v1.SlotKindR\x04kind:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
+	"\x04kind\x18\x17 \x01(\x0e2\x11.flow.v1.SlotKindR\x04kind\x12\x1d\n" +
+	"\n" +
+	"in_process\x18\x18 \x01(\bR\tinProcess:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
 	"\x06Revoke\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x16\n" +
@@ -18609,7 +18627,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x01(\rR\n" +
 	"partitions\x12+\n" +
-	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xab\a\n" +
+	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xdf\a\n" +
 	"\bNodeInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -18644,7 +18662,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"join_token\x18\x1f \x01(\tR\tjoinToken\x12\x12\n" +
 	"\x04zone\x18d \x01(\tR\x04zone\x12>\n" +
 	"\tresources\x18Z \x03(\v2 .flow.v1.NodeInfo.ResourcesEntryR\tresources\x122\n" +
-	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x1a<\n" +
+	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x122\n" +
+	"\bembedded\x18\x91\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bembedded\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"_\n" +
@@ -19508,95 +19527,96 @@ var file_messages_commands_proto_depIdxs = []int32{
 	136, // 120: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
 	206, // 121: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
 	209, // 122: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	136, // 123: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	210, // 124: flow.v1.Create.object:type_name -> flow.v1.Object
-	146, // 125: flow.v1.Create.functions:type_name -> flow.v1.Function
-	197, // 126: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	145, // 127: flow.v1.Create.by:type_name -> flow.v1.By
-	147, // 128: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	207, // 129: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	211, // 130: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	212, // 131: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	213, // 132: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	214, // 133: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	210, // 134: flow.v1.Update.object:type_name -> flow.v1.Object
-	146, // 135: flow.v1.Update.functions:type_name -> flow.v1.Function
-	197, // 136: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	145, // 137: flow.v1.Update.by:type_name -> flow.v1.By
-	155, // 138: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	214, // 139: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	145, // 140: flow.v1.Delete.by:type_name -> flow.v1.By
-	215, // 141: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	145, // 142: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	145, // 143: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	145, // 144: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	214, // 145: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	145, // 146: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	173, // 147: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	216, // 148: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	216, // 149: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	155, // 150: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	145, // 151: flow.v1.Rollback.by:type_name -> flow.v1.By
-	159, // 152: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	164, // 153: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	145, // 154: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	162, // 155: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	163, // 156: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	144, // 157: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	148, // 158: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	149, // 159: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	166, // 160: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	210, // 161: flow.v1.Report.workers:type_name -> flow.v1.Object
-	196, // 162: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	217, // 163: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	196, // 164: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	171, // 165: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	218, // 166: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	171, // 167: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 168: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	174, // 169: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	173, // 170: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	178, // 171: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	179, // 172: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	181, // 173: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	182, // 174: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	176, // 175: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	177, // 176: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	83,  // 177: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	201, // 178: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	175, // 179: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 180: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	210, // 181: flow.v1.Changed.object:type_name -> flow.v1.Object
-	180, // 182: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	210, // 183: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 184: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	16,  // 185: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	121, // 186: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	124, // 187: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	16,  // 188: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	12,  // 189: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 190: flow.v1.Start.again:type_name -> flow.v1.Again
-	208, // 191: flow.v1.Start.code:type_name -> flow.v1.Code
-	207, // 192: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	115, // 193: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	188, // 194: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	187, // 195: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	187, // 196: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	73,  // 197: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	16,  // 198: flow.v1.Ended.call:type_name -> flow.v1.Call
-	146, // 199: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	197, // 200: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	216, // 201: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	199, // 202: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	199, // 203: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	200, // 204: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	200, // 205: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	200, // 206: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	207, // [207:207] is the sub-list for method output_type
-	207, // [207:207] is the sub-list for method input_type
-	207, // [207:207] is the sub-list for extension type_name
-	207, // [207:207] is the sub-list for extension extendee
-	0,   // [0:207] is the sub-list for field type_name
+	209, // 123: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	136, // 124: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	210, // 125: flow.v1.Create.object:type_name -> flow.v1.Object
+	146, // 126: flow.v1.Create.functions:type_name -> flow.v1.Function
+	197, // 127: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	145, // 128: flow.v1.Create.by:type_name -> flow.v1.By
+	147, // 129: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	207, // 130: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	211, // 131: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	212, // 132: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	213, // 133: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	214, // 134: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	210, // 135: flow.v1.Update.object:type_name -> flow.v1.Object
+	146, // 136: flow.v1.Update.functions:type_name -> flow.v1.Function
+	197, // 137: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	145, // 138: flow.v1.Update.by:type_name -> flow.v1.By
+	155, // 139: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	214, // 140: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	145, // 141: flow.v1.Delete.by:type_name -> flow.v1.By
+	215, // 142: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	145, // 143: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	145, // 144: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	145, // 145: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	214, // 146: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	145, // 147: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	173, // 148: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	216, // 149: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	216, // 150: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	155, // 151: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	145, // 152: flow.v1.Rollback.by:type_name -> flow.v1.By
+	159, // 153: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	164, // 154: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	145, // 155: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	162, // 156: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	163, // 157: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	144, // 158: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	148, // 159: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	149, // 160: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	166, // 161: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	210, // 162: flow.v1.Report.workers:type_name -> flow.v1.Object
+	196, // 163: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	217, // 164: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	196, // 165: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	171, // 166: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	218, // 167: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	171, // 168: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 169: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	174, // 170: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	173, // 171: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	178, // 172: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	179, // 173: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	181, // 174: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	182, // 175: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	176, // 176: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	177, // 177: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	83,  // 178: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	201, // 179: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	175, // 180: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 181: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	210, // 182: flow.v1.Changed.object:type_name -> flow.v1.Object
+	180, // 183: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	210, // 184: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 185: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	16,  // 186: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	121, // 187: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	124, // 188: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	16,  // 189: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	12,  // 190: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 191: flow.v1.Start.again:type_name -> flow.v1.Again
+	208, // 192: flow.v1.Start.code:type_name -> flow.v1.Code
+	207, // 193: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	115, // 194: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	188, // 195: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	187, // 196: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	187, // 197: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	73,  // 198: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	16,  // 199: flow.v1.Ended.call:type_name -> flow.v1.Call
+	146, // 200: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	197, // 201: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	216, // 202: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	199, // 203: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	199, // 204: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	200, // 205: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	200, // 206: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	200, // 207: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	208, // [208:208] is the sub-list for method output_type
+	208, // [208:208] is the sub-list for method input_type
+	208, // [208:208] is the sub-list for extension type_name
+	208, // [208:208] is the sub-list for extension extendee
+	0,   // [0:208] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }

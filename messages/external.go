@@ -56,3 +56,11 @@ func CanPrepare(served, wanted string) bool {
 // RunsExternally reports whether only external nodes run a processor. That is false while an app
 // that is moving to external nodes still runs its git commit.
 func (p *Processor) RunsExternally() bool { return p.GetExternal() && p.GetGitrepo() == "" }
+
+// Limits for the calls of a node that runs them in its own process, where one call can end all others.
+const (
+	// LostBeforeAlone is the number of losses after which a call is delayed, and runs alone.
+	LostBeforeAlone = 2
+	// MaxLostInProcess is the number of losses after which a call is quarantined.
+	MaxLostInProcess = 5
+)

@@ -3525,7 +3525,9 @@ type ExternalCode struct {
 	// The revision of the node's latest manifest, or 0 until the node has loaded the app.
 	Revision uint64 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Why the node's manifest was refused.
-	Refusal       string `protobuf:"bytes,8,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Refusal string `protobuf:"bytes,8,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// If true, the node is a library in a Go program, and runs the calls in its own process.
+	InProcess     bool `protobuf:"varint,20,opt,name=in_process,json=inProcess,proto3" json:"in_process,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3614,6 +3616,13 @@ func (x *ExternalCode) GetRefusal() string {
 		return x.Refusal
 	}
 	return ""
+}
+
+func (x *ExternalCode) GetInProcess() bool {
+	if x != nil {
+		return x.InProcess
+	}
+	return false
 }
 
 // The component of a node that deploys processors on it.
@@ -6497,7 +6506,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x13unreachable_servers\x18\xb0\x04 \x03(\tR\x12unreachableServers\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe8\x01\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x87\x02\n" +
 	"\fExternalCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x10\n" +
@@ -6508,7 +6517,9 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vpinned_only\x18\x06 \x01(\bR\n" +
 	"pinnedOnly\x12\x1a\n" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12\x18\n" +
-	"\arefusal\x18\b \x01(\tR\arefusal\"q\n" +
+	"\arefusal\x18\b \x01(\tR\arefusal\x12\x1d\n" +
+	"\n" +
+	"in_process\x18\x14 \x01(\bR\tinProcess\"q\n" +
 	"\x05Agent\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x12\n" +

@@ -1125,6 +1125,7 @@ export interface ExternalCode {
   pinnedOnly?: boolean;
   revision?: string;
   refusal?: string;
+  inProcess?: boolean;
 }
 
 export interface Agent {
@@ -1793,6 +1794,13 @@ export interface SlotInfo {
   lacksResource?: string;
   resources?: Record<string, number>;
   running?: number;
+  stuckCalls?: StuckCall[];
+}
+
+export interface StuckCall {
+  id?: string;
+  socket?: string;
+  since?: string;
 }
 
 export interface GetHistoryRequest {
