@@ -7665,7 +7665,12 @@ type EraseRequest struct {
 	// identify a person.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If true, the response only has the counts, and nothing changes.
-	DryRun        bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Selects the actors of this class without their calls, as `PROCESSOR.CLASS`. Requires feature
+	// level 13.
+	Class string `protobuf:"bytes,6,opt,name=class,proto3" json:"class,omitempty"`
+	// Limits `class` to the actors that an index finds.
+	Where         *ActorFilter `protobuf:"bytes,7,opt,name=where,proto3" json:"where,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7733,6 +7738,20 @@ func (x *EraseRequest) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *EraseRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *EraseRequest) GetWhere() *ActorFilter {
+	if x != nil {
+		return x.Where
+	}
+	return nil
 }
 
 type ListErasuresRequest struct {
@@ -14390,6 +14409,607 @@ func (x *BackupPiece) GetLast() bool {
 	return false
 }
 
+// Selects the data of an export. The fields that EraseRequest also has select the same data there.
+type ExportDataRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of calls, which are exported with all the calls that they started.
+	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Selects the calls with this tag, as `KEY=VALUE`.
+	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Selects actors and their calls, each as `PROCESSOR.CLASS/ID`.
+	Actors []string `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
+	// Selects the actors of this class without their calls, as `PROCESSOR.CLASS`.
+	Class string `protobuf:"bytes,4,opt,name=class,proto3" json:"class,omitempty"`
+	// Limits `class` to the actors that an index finds.
+	Where *ActorFilter `protobuf:"bytes,5,opt,name=where,proto3" json:"where,omitempty"`
+	// Selects all actors and all calls.
+	All           bool `protobuf:"varint,6,opt,name=all,proto3" json:"all,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportDataRequest) Reset() {
+	*x = ExportDataRequest{}
+	mi := &file_messages_api_proto_msgTypes[167]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportDataRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportDataRequest) ProtoMessage() {}
+
+func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[167]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
+func (*ExportDataRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
+}
+
+func (x *ExportDataRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *ExportDataRequest) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *ExportDataRequest) GetActors() []string {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ExportDataRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ExportDataRequest) GetWhere() *ActorFilter {
+	if x != nil {
+		return x.Where
+	}
+	return nil
+}
+
+func (x *ExportDataRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+// A part of an export. In its JSON values, a blob's handle has the address `blobs/HASH`.
+type ExportPiece struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whole lines of the file `actors.jsonl`.
+	Actors []byte          `protobuf:"bytes,1,opt,name=actors,proto3" json:"actors,omitempty"`
+	Calls  []*ExportedCall `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
+	// The hash of the blob that `blob_data` belongs to. A blob's pieces are consecutive.
+	BlobHash []byte `protobuf:"bytes,3,opt,name=blob_hash,json=blobHash,proto3" json:"blob_hash,omitempty"`
+	BlobData []byte `protobuf:"bytes,4,opt,name=blob_data,json=blobData,proto3" json:"blob_data,omitempty"`
+	// Set in the last piece.
+	Summary       *ExportSummary `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportPiece) Reset() {
+	*x = ExportPiece{}
+	mi := &file_messages_api_proto_msgTypes[168]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportPiece) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportPiece) ProtoMessage() {}
+
+func (x *ExportPiece) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[168]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
+func (*ExportPiece) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
+}
+
+func (x *ExportPiece) GetActors() []byte {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ExportPiece) GetCalls() []*ExportedCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *ExportPiece) GetBlobHash() []byte {
+	if x != nil {
+		return x.BlobHash
+	}
+	return nil
+}
+
+func (x *ExportPiece) GetBlobData() []byte {
+	if x != nil {
+		return x.BlobData
+	}
+	return nil
+}
+
+func (x *ExportPiece) GetSummary() *ExportSummary {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
+// A call in an export. If its items or turns do not fit in one message, the following messages have
+// the rest, and no `call`.
+type ExportedCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  *CallInfo              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Logs  []*AttemptLog          `protobuf:"bytes,2,rep,name=logs,proto3" json:"logs,omitempty"`
+	// A generator's stored items, as JSON.
+	Items []string `protobuf:"bytes,3,rep,name=items,proto3" json:"items,omitempty"`
+	// A page of a durable call's journal.
+	Journal       *Journal `protobuf:"bytes,4,opt,name=journal,proto3" json:"journal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportedCall) Reset() {
+	*x = ExportedCall{}
+	mi := &file_messages_api_proto_msgTypes[169]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportedCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportedCall) ProtoMessage() {}
+
+func (x *ExportedCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[169]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
+func (*ExportedCall) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
+}
+
+func (x *ExportedCall) GetCall() *CallInfo {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *ExportedCall) GetLogs() []*AttemptLog {
+	if x != nil {
+		return x.Logs
+	}
+	return nil
+}
+
+func (x *ExportedCall) GetItems() []string {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *ExportedCall) GetJournal() *Journal {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
+}
+
+// Describes a complete export.
+type ExportSummary struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time as of which the data was read, in Unix microseconds.
+	Time int64 `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"`
+	// The network's name.
+	Network    string `protobuf:"bytes,2,opt,name=network,proto3" json:"network,omitempty"`
+	Actors     uint64 `protobuf:"varint,3,opt,name=actors,proto3" json:"actors,omitempty"`
+	MapEntries uint64 `protobuf:"varint,4,opt,name=map_entries,json=mapEntries,proto3" json:"map_entries,omitempty"`
+	Calls      uint64 `protobuf:"varint,5,opt,name=calls,proto3" json:"calls,omitempty"`
+	Blobs      uint64 `protobuf:"varint,6,opt,name=blobs,proto3" json:"blobs,omitempty"`
+	// The hashes of the blobs that the data names, but that have no intact copy.
+	LostBlobs []string `protobuf:"bytes,7,rep,name=lost_blobs,json=lostBlobs,proto3" json:"lost_blobs,omitempty"`
+	// The requested call IDs and actors that have no data.
+	Unmatched     []string `protobuf:"bytes,8,rep,name=unmatched,proto3" json:"unmatched,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportSummary) Reset() {
+	*x = ExportSummary{}
+	mi := &file_messages_api_proto_msgTypes[170]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportSummary) ProtoMessage() {}
+
+func (x *ExportSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[170]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
+func (*ExportSummary) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
+}
+
+func (x *ExportSummary) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *ExportSummary) GetNetwork() string {
+	if x != nil {
+		return x.Network
+	}
+	return ""
+}
+
+func (x *ExportSummary) GetActors() uint64 {
+	if x != nil {
+		return x.Actors
+	}
+	return 0
+}
+
+func (x *ExportSummary) GetMapEntries() uint64 {
+	if x != nil {
+		return x.MapEntries
+	}
+	return 0
+}
+
+func (x *ExportSummary) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *ExportSummary) GetBlobs() uint64 {
+	if x != nil {
+		return x.Blobs
+	}
+	return 0
+}
+
+func (x *ExportSummary) GetLostBlobs() []string {
+	if x != nil {
+		return x.LostBlobs
+	}
+	return nil
+}
+
+func (x *ExportSummary) GetUnmatched() []string {
+	if x != nil {
+		return x.Unmatched
+	}
+	return nil
+}
+
+type ImportRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The class, as `PROCESSOR.CLASS`.
+	Class string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
+	// Up to 1,000 actors with distinct IDs. Without any, the request only checks the other fields.
+	Actors []*ImportedActor `protobuf:"bytes,2,rep,name=actors,proto3" json:"actors,omitempty"`
+	// Existing actors are replaced if they were last written before this time, in Unix microseconds.
+	// It must be in the past. If 0, no actor is replaced.
+	ReplaceUntil int64 `protobuf:"varint,3,opt,name=replace_until,json=replaceUntil,proto3" json:"replace_until,omitempty"`
+	// If true, the response has the same outcomes, and nothing changes.
+	DryRun bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Methods that the class must have, in addition to those of the actors' reminders.
+	ReminderMethods []string `protobuf:"bytes,5,rep,name=reminder_methods,json=reminderMethods,proto3" json:"reminder_methods,omitempty"`
+	// The addresses of uploaded blobs. A state names one as `blobs/HASH`. A dry run needs none.
+	Uploads []string `protobuf:"bytes,6,rep,name=uploads,proto3" json:"uploads,omitempty"`
+	// Up to 32 letters and digits. Requests with the same value share one audit record.
+	ImportId      string `protobuf:"bytes,7,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportRequest) Reset() {
+	*x = ImportRequest{}
+	mi := &file_messages_api_proto_msgTypes[171]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportRequest) ProtoMessage() {}
+
+func (x *ImportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[171]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
+func (*ImportRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
+}
+
+func (x *ImportRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ImportRequest) GetActors() []*ImportedActor {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ImportRequest) GetReplaceUntil() int64 {
+	if x != nil {
+		return x.ReplaceUntil
+	}
+	return 0
+}
+
+func (x *ImportRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *ImportRequest) GetReminderMethods() []string {
+	if x != nil {
+		return x.ReminderMethods
+	}
+	return nil
+}
+
+func (x *ImportRequest) GetUploads() []string {
+	if x != nil {
+		return x.Uploads
+	}
+	return nil
+}
+
+func (x *ImportRequest) GetImportId() string {
+	if x != nil {
+		return x.ImportId
+	}
+	return ""
+}
+
+type ImportedActor struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	ActorId string                 `protobuf:"bytes,1,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	// The state as a JSON object. Empty if the actor has only reminders.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// The field `call` of a reminder is ignored.
+	Reminders []*ReminderInfo `protobuf:"bytes,3,rep,name=reminders,proto3" json:"reminders,omitempty"`
+	// The entries of its stored maps: up to 4,096, with up to 256 KiB.
+	Maps []*MapWrites `protobuf:"bytes,4,rep,name=maps,proto3" json:"maps,omitempty"`
+	// If true, the request only stores `maps` for a later request, and returns a generation. Such
+	// entries are deleted after ten minutes without a request.
+	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
+	// The generation that the previous request for this actor returned, if it had `more`.
+	Generation uint64 `protobuf:"varint,6,opt,name=generation,proto3" json:"generation,omitempty"`
+	// For a dry run, a digest of all entries, which replaces `maps`.
+	MapsDigest    []byte `protobuf:"bytes,7,opt,name=maps_digest,json=mapsDigest,proto3" json:"maps_digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedActor) Reset() {
+	*x = ImportedActor{}
+	mi := &file_messages_api_proto_msgTypes[172]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedActor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedActor) ProtoMessage() {}
+
+func (x *ImportedActor) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[172]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
+func (*ImportedActor) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
+}
+
+func (x *ImportedActor) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *ImportedActor) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *ImportedActor) GetReminders() []*ReminderInfo {
+	if x != nil {
+		return x.Reminders
+	}
+	return nil
+}
+
+func (x *ImportedActor) GetMaps() []*MapWrites {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+func (x *ImportedActor) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *ImportedActor) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *ImportedActor) GetMapsDigest() []byte {
+	if x != nil {
+		return x.MapsDigest
+	}
+	return nil
+}
+
+type ImportResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each actor of the request.
+	Results []*ImportResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	// When the network's latest erasure started, in Unix microseconds, or 0 if there was none.
+	LastErasure   int64 `protobuf:"varint,2,opt,name=last_erasure,json=lastErasure,proto3" json:"last_erasure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportResponse) Reset() {
+	*x = ImportResponse{}
+	mi := &file_messages_api_proto_msgTypes[173]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportResponse) ProtoMessage() {}
+
+func (x *ImportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[173]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
+func (*ImportResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
+}
+
+func (x *ImportResponse) GetResults() []*ImportResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *ImportResponse) GetLastErasure() int64 {
+	if x != nil {
+		return x.LastErasure
+	}
+	return 0
+}
+
 type BackupKeptRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the backup started, in Unix microseconds, as recorded in the first line of the backup.
@@ -14400,7 +15020,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14412,7 +15032,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14425,7 +15045,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -14443,7 +15063,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14455,7 +15075,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14468,7 +15088,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 type ResumeRequest struct {
@@ -14479,7 +15099,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14491,7 +15111,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14504,7 +15124,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 type FinishUpgradeRequest struct {
@@ -14515,7 +15135,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14527,7 +15147,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14540,7 +15160,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 type LoginRequest struct {
@@ -14563,7 +15183,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14575,7 +15195,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14588,7 +15208,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -14641,7 +15261,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14653,7 +15273,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14666,7 +15286,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -14682,7 +15302,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14694,7 +15314,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14707,7 +15327,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -14737,7 +15357,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14749,7 +15369,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14762,7 +15382,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -14796,7 +15416,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14808,7 +15428,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14821,7 +15441,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Credential) GetToken() string {
@@ -14860,7 +15480,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14872,7 +15492,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14885,7 +15505,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 type Identity struct {
@@ -14912,7 +15532,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14924,7 +15544,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14937,7 +15557,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Identity) GetUser() string {
@@ -15010,7 +15630,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15022,7 +15642,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15035,7 +15655,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -15071,7 +15691,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15083,7 +15703,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15096,7 +15716,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -15143,7 +15763,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15155,7 +15775,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15168,7 +15788,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -15236,7 +15856,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15248,7 +15868,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15261,7 +15881,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -15325,7 +15945,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15337,7 +15957,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15350,7 +15970,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -15378,7 +15998,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15390,7 +16010,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15403,7 +16023,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -15432,7 +16052,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15444,7 +16064,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15457,7 +16077,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -15482,7 +16102,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15494,7 +16114,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15507,7 +16127,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -15532,7 +16152,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15544,7 +16164,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15557,7 +16177,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -15617,7 +16237,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15629,7 +16249,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15642,7 +16262,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -15686,7 +16306,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15698,7 +16318,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15711,7 +16331,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -15748,7 +16368,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15760,7 +16380,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15773,7 +16393,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -15829,7 +16449,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15841,7 +16461,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15854,7 +16474,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -15879,7 +16499,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15891,7 +16511,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15904,7 +16524,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 type RotateResponse struct {
@@ -15919,7 +16539,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15931,7 +16551,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15944,7 +16564,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15971,7 +16591,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15983,7 +16603,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15996,7 +16616,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -16018,7 +16638,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16030,7 +16650,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16043,7 +16663,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -16072,7 +16692,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16084,7 +16704,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16097,7 +16717,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -16123,7 +16743,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16135,7 +16755,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16148,7 +16768,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -16170,7 +16790,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16182,7 +16802,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16195,7 +16815,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -16222,7 +16842,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16234,7 +16854,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16247,7 +16867,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -16279,7 +16899,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16291,7 +16911,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16304,7 +16924,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -16394,7 +17014,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16406,7 +17026,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16419,7 +17039,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -16562,7 +17182,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16574,7 +17194,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16587,7 +17207,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *StuckCall) GetId() string {
@@ -16624,7 +17244,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16636,7 +17256,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16649,7 +17269,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -16683,7 +17303,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16695,7 +17315,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16708,7 +17328,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -16747,7 +17367,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16759,7 +17379,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16772,7 +17392,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -16794,7 +17414,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16806,7 +17426,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16819,7 +17439,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -16879,7 +17499,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16891,7 +17511,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16904,7 +17524,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16970,7 +17590,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16982,7 +17602,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16995,7 +17615,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -17032,7 +17652,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17044,7 +17664,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17057,7 +17677,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -17095,7 +17715,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17107,7 +17727,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17120,7 +17740,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -17171,7 +17791,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17183,7 +17803,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17196,7 +17816,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -17274,7 +17894,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17286,7 +17906,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17299,7 +17919,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -17367,7 +17987,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17379,7 +17999,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17392,7 +18012,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -17465,7 +18085,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17477,7 +18097,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17490,7 +18110,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -17526,7 +18146,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17538,7 +18158,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17551,7 +18171,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -17582,7 +18202,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17594,7 +18214,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17607,7 +18227,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -17639,7 +18259,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17651,7 +18271,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17664,7 +18284,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 type DescribeResponse struct {
@@ -17676,7 +18296,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17688,7 +18308,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17701,7 +18321,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -17723,7 +18343,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17735,7 +18355,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17748,7 +18368,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *TableInfo) GetName() string {
@@ -17787,7 +18407,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17799,7 +18419,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17812,7 +18432,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -17853,7 +18473,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17865,7 +18485,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17878,7 +18498,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17901,7 +18521,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17913,7 +18533,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17926,7 +18546,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17964,7 +18584,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17976,7 +18596,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17989,7 +18609,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -18035,7 +18655,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18047,7 +18667,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18060,7 +18680,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -18127,7 +18747,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18139,7 +18759,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18152,7 +18772,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 type ListFlowsResponse struct {
@@ -18166,7 +18786,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18178,7 +18798,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18191,7 +18811,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -18226,7 +18846,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18238,7 +18858,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18251,7 +18871,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -18302,7 +18922,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18314,7 +18934,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18327,7 +18947,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -18354,7 +18974,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18366,7 +18986,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18379,7 +18999,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -18399,7 +19019,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18411,7 +19031,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18424,7 +19044,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -18447,7 +19067,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18459,7 +19079,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18472,7 +19092,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Commit) GetHash() string {
@@ -18520,7 +19140,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18532,7 +19152,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18545,7 +19165,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -18586,7 +19206,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18598,7 +19218,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18611,7 +19231,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -18637,7 +19257,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18649,7 +19269,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18662,7 +19282,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -18703,7 +19323,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18715,7 +19335,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18728,7 +19348,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -18746,7 +19366,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18758,7 +19378,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18771,7 +19391,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 type ListRepositoriesResponse struct {
@@ -18784,7 +19404,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18796,7 +19416,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18809,7 +19429,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -18829,7 +19449,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18841,7 +19461,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18854,7 +19474,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -18872,7 +19492,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18884,7 +19504,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18897,7 +19517,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 type ListVersionsRequest struct {
@@ -18911,7 +19531,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18923,7 +19543,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18936,7 +19556,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18963,7 +19583,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18975,7 +19595,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18988,7 +19608,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -19009,7 +19629,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19021,7 +19641,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19034,7 +19654,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -19065,7 +19685,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19077,7 +19697,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19090,7 +19710,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -19124,7 +19744,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19136,7 +19756,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19149,7 +19769,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -19169,7 +19789,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19181,7 +19801,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19194,7 +19814,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -19221,7 +19841,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19233,7 +19853,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19246,7 +19866,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -19287,7 +19907,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19299,7 +19919,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19312,7 +19932,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -19406,7 +20026,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19418,7 +20038,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19431,7 +20051,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *BlobShare) GetName() string {
@@ -20095,13 +20715,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\";\n" +
 	"\x11RetryCallsRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner\"{\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\"\xbd\x01\n" +
 	"\fEraseRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x16\n" +
 	"\x06actors\x18\x03 \x03(\tR\x06actors\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x17\n" +
-	"\adry_run\x18\x05 \x01(\bR\x06dryRun\"H\n" +
+	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x14\n" +
+	"\x05class\x18\x06 \x01(\tR\x05class\x12*\n" +
+	"\x05where\x18\a \x01(\v2\x14.flow.v1.ActorFilterR\x05where\"H\n" +
 	"\x13ListErasuresRequest\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x05R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -20688,7 +21310,58 @@ const file_messages_api_proto_rawDesc = "" +
 	"knownBlobs\"5\n" +
 	"\vBackupPiece\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\bR\x04last\")\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\xa3\x01\n" +
+	"\x11ExportDataRequest\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x10\n" +
+	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x16\n" +
+	"\x06actors\x18\x03 \x03(\tR\x06actors\x12\x14\n" +
+	"\x05class\x18\x04 \x01(\tR\x05class\x12*\n" +
+	"\x05where\x18\x05 \x01(\v2\x14.flow.v1.ActorFilterR\x05where\x12\x10\n" +
+	"\x03all\x18\x06 \x01(\bR\x03all\"\xbe\x01\n" +
+	"\vExportPiece\x12\x16\n" +
+	"\x06actors\x18\x01 \x01(\fR\x06actors\x12+\n" +
+	"\x05calls\x18\x02 \x03(\v2\x15.flow.v1.ExportedCallR\x05calls\x12\x1b\n" +
+	"\tblob_hash\x18\x03 \x01(\fR\bblobHash\x12\x1b\n" +
+	"\tblob_data\x18\x04 \x01(\fR\bblobData\x120\n" +
+	"\asummary\x18\x05 \x01(\v2\x16.flow.v1.ExportSummaryR\asummary\"\xa0\x01\n" +
+	"\fExportedCall\x12%\n" +
+	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12'\n" +
+	"\x04logs\x18\x02 \x03(\v2\x13.flow.v1.AttemptLogR\x04logs\x12\x14\n" +
+	"\x05items\x18\x03 \x03(\tR\x05items\x12*\n" +
+	"\ajournal\x18\x04 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xdf\x01\n" +
+	"\rExportSummary\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x18\n" +
+	"\anetwork\x18\x02 \x01(\tR\anetwork\x12\x16\n" +
+	"\x06actors\x18\x03 \x01(\x04R\x06actors\x12\x1f\n" +
+	"\vmap_entries\x18\x04 \x01(\x04R\n" +
+	"mapEntries\x12\x14\n" +
+	"\x05calls\x18\x05 \x01(\x04R\x05calls\x12\x14\n" +
+	"\x05blobs\x18\x06 \x01(\x04R\x05blobs\x12\x1d\n" +
+	"\n" +
+	"lost_blobs\x18\a \x03(\tR\tlostBlobs\x12\x1c\n" +
+	"\tunmatched\x18\b \x03(\tR\tunmatched\"\xf5\x01\n" +
+	"\rImportRequest\x12\x14\n" +
+	"\x05class\x18\x01 \x01(\tR\x05class\x12.\n" +
+	"\x06actors\x18\x02 \x03(\v2\x16.flow.v1.ImportedActorR\x06actors\x12#\n" +
+	"\rreplace_until\x18\x03 \x01(\x03R\freplaceUntil\x12\x17\n" +
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12)\n" +
+	"\x10reminder_methods\x18\x05 \x03(\tR\x0freminderMethods\x12\x18\n" +
+	"\auploads\x18\x06 \x03(\tR\auploads\x12\x1b\n" +
+	"\timport_id\x18\a \x01(\tR\bimportId\"\xf2\x01\n" +
+	"\rImportedActor\x12\x19\n" +
+	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x123\n" +
+	"\treminders\x18\x03 \x03(\v2\x15.flow.v1.ReminderInfoR\treminders\x12&\n" +
+	"\x04maps\x18\x04 \x03(\v2\x12.flow.v1.MapWritesR\x04maps\x12\x12\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x06 \x01(\x04R\n" +
+	"generation\x12\x1f\n" +
+	"\vmaps_digest\x18\a \x01(\fR\n" +
+	"mapsDigest\"d\n" +
+	"\x0eImportResponse\x12/\n" +
+	"\aresults\x18\x01 \x03(\v2\x15.flow.v1.ImportResultR\aresults\x12!\n" +
+	"\flast_erasure\x18\x02 \x01(\x03R\vlastErasure\")\n" +
 	"\x11BackupKeptRequest\x12\x14\n" +
 	"\x05began\x18\x01 \x01(\x03R\x05began\"\x0e\n" +
 	"\fPauseRequest\"\x0f\n" +
@@ -21107,13 +21780,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0eReadRepository\x12\x1e.flow.v1.ReadRepositoryRequest\x1a\x1f.flow.v1.ReadRepositoryResponse\x12W\n" +
 	"\x10ListRepositories\x12 .flow.v1.ListRepositoriesRequest\x1a!.flow.v1.ListRepositoriesResponse\x12W\n" +
 	"\x10DeleteRepository\x12 .flow.v1.DeleteRepositoryRequest\x1a!.flow.v1.DeleteRepositoryResponse\x12I\n" +
-	"\x0fPreviewSchedule\x12\x1f.flow.v1.PreviewScheduleRequest\x1a\x15.flow.v1.ScheduleInfo2\x88\x03\n" +
+	"\x0fPreviewSchedule\x12\x1f.flow.v1.PreviewScheduleRequest\x1a\x15.flow.v1.ScheduleInfo2\x81\x04\n" +
 	"\n" +
 	"Operations\x12@\n" +
 	"\fGetBlobUsage\x12\x1c.flow.v1.GetBlobUsageRequest\x1a\x12.flow.v1.BlobUsage\x128\n" +
 	"\x06Backup\x12\x16.flow.v1.BackupRequest\x1a\x14.flow.v1.BackupPiece0\x01\x12A\n" +
 	"\n" +
-	"BackupKept\x12\x1a.flow.v1.BackupKeptRequest\x1a\x17.flow.v1.ObjectResponse\x127\n" +
+	"BackupKept\x12\x1a.flow.v1.BackupKeptRequest\x1a\x17.flow.v1.ObjectResponse\x12<\n" +
+	"\x06Export\x12\x1a.flow.v1.ExportDataRequest\x1a\x14.flow.v1.ExportPiece0\x01\x129\n" +
+	"\x06Import\x12\x16.flow.v1.ImportRequest\x1a\x17.flow.v1.ImportResponse\x127\n" +
 	"\x05Pause\x12\x15.flow.v1.PauseRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Resume\x12\x16.flow.v1.ResumeRequest\x1a\x17.flow.v1.ObjectResponse\x12G\n" +
 	"\rFinishUpgrade\x12\x1d.flow.v1.FinishUpgradeRequest\x1a\x17.flow.v1.ObjectResponse2\xad\x06\n" +
@@ -21194,7 +21869,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 260)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 267)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -21364,146 +22039,155 @@ var file_messages_api_proto_goTypes = []any{
 	(*LogPlace)(nil),                    // 165: flow.v1.LogPlace
 	(*BackupRequest)(nil),               // 166: flow.v1.BackupRequest
 	(*BackupPiece)(nil),                 // 167: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 168: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 169: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 170: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 171: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 172: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 173: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 174: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 175: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 176: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 177: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 178: flow.v1.Identity
-	(*CanRequest)(nil),                  // 179: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 180: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 181: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 182: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 183: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 184: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 185: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 186: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 187: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 188: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 189: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 190: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 191: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 192: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 193: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 194: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 195: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 196: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 197: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 198: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 199: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 200: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 201: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 202: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 203: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 204: flow.v1.History
-	(*GetRatesRequest)(nil),             // 205: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 206: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 207: flow.v1.Minute
-	(*ExportRequest)(nil),               // 208: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 209: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 210: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 211: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 212: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 213: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 214: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 215: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 216: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 217: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 218: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 219: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 220: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 221: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 222: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 223: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 224: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 225: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 226: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 227: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 228: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 229: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 230: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 231: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 232: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 233: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 234: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 235: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 236: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 237: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 238: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 239: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 240: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 241: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 242: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 243: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 244: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 245: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 246: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 247: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 248: flow.v1.BlobShare
-	nil,                                 // 249: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 250: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 251: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 252: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 253: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 254: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 255: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 256: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 257: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 258: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 259: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 260: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 261: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 262: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 263: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 264: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 265: flow.v1.Turn
-	(*TurnInput)(nil),                   // 266: flow.v1.TurnInput
-	(*Code)(nil),                        // 267: flow.v1.Code
-	(FunctionKind)(0),                   // 268: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 269: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 270: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 271: flow.v1.Arrival
-	(*Failure)(nil),                     // 272: flow.v1.Failure
-	(*Event)(nil),                       // 273: flow.v1.Event
-	(*Arguments)(nil),                   // 274: flow.v1.Arguments
-	(*Awaited)(nil),                     // 275: flow.v1.Awaited
-	(*Progress)(nil),                    // 276: flow.v1.Progress
-	(*Object)(nil),                      // 277: flow.v1.Object
-	(Kind)(0),                           // 278: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 279: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 280: flow.v1.Processor
-	(*Function)(nil),                    // 281: flow.v1.Function
-	(*Point)(nil),                       // 282: flow.v1.Point
-	(*BackupStatus)(nil),                // 283: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 284: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 285: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 286: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 287: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 288: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 289: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 290: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 291: flow.v1.MapPage
+	(*ExportDataRequest)(nil),           // 168: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 169: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 170: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 171: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 172: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 173: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 174: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 175: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 176: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 177: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 178: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 179: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 180: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 181: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 182: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 183: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 184: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 185: flow.v1.Identity
+	(*CanRequest)(nil),                  // 186: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 187: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 188: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 189: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 190: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 191: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 192: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 193: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 194: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 195: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 196: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 197: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 198: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 199: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 200: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 201: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 202: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 203: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 204: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 205: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 206: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 207: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 208: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 209: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 210: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 211: flow.v1.History
+	(*GetRatesRequest)(nil),             // 212: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 213: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 214: flow.v1.Minute
+	(*ExportRequest)(nil),               // 215: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 216: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 217: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 218: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 219: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 220: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 221: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 222: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 223: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 224: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 225: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 226: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 227: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 228: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 229: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 230: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 231: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 232: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 233: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 234: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 235: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 236: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 237: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 238: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 239: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 240: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 241: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 242: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 243: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 244: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 245: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 246: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 247: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 248: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 249: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 250: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 251: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 252: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 253: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 254: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 255: flow.v1.BlobShare
+	nil,                                 // 256: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 257: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 258: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 259: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 260: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 261: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 262: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 263: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 264: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 265: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 266: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 267: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 268: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 269: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 270: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 271: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 272: flow.v1.Turn
+	(*TurnInput)(nil),                   // 273: flow.v1.TurnInput
+	(*Code)(nil),                        // 274: flow.v1.Code
+	(FunctionKind)(0),                   // 275: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 276: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 277: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 278: flow.v1.Arrival
+	(*Failure)(nil),                     // 279: flow.v1.Failure
+	(*Event)(nil),                       // 280: flow.v1.Event
+	(*Arguments)(nil),                   // 281: flow.v1.Arguments
+	(*Awaited)(nil),                     // 282: flow.v1.Awaited
+	(*Progress)(nil),                    // 283: flow.v1.Progress
+	(*Object)(nil),                      // 284: flow.v1.Object
+	(Kind)(0),                           // 285: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 286: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 287: flow.v1.Processor
+	(*Function)(nil),                    // 288: flow.v1.Function
+	(*Point)(nil),                       // 289: flow.v1.Point
+	(*BackupStatus)(nil),                // 290: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 291: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 292: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 293: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 294: flow.v1.ImportResult
+	(*Audited)(nil),                     // 295: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 296: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 297: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 298: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 299: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 300: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	249, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	250, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	251, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	256, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	257, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	258, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	103, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	252, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	259, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	68,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	253, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	254, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	255, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	260, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	261, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	262, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	28,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	28,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -21517,392 +22201,407 @@ var file_messages_api_proto_depIdxs = []int32{
 	52,  // 24: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	40,  // 25: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	41,  // 26: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	261, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	268, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	49,  // 28: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	36,  // 29: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	53,  // 30: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	262, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	263, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	269, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	270, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	60,  // 33: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	264, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	271, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
 	103, // 35: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	265, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	266, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	266, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	263, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	272, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	273, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	273, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	270, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	103, // 40: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	267, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
-	265, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	265, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	267, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	274, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
+	272, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	272, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	274, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	65,  // 45: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	268, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	256, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	269, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	275, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	263, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	276, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	68,  // 49: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	269, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	276, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	68,  // 51: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	74,  // 52: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	69,  // 53: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	71,  // 54: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	76,  // 55: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	270, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	277, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	68,  // 57: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	78,  // 58: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	80,  // 59: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	103, // 60: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	270, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	277, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	83,  // 62: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	68,  // 63: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	69,  // 64: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	84,  // 65: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	103, // 66: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	270, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	277, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	85,  // 68: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	87,  // 69: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	271, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	278, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	103, // 71: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	68,  // 72: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	95,  // 73: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	270, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	100, // 75: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 76: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	102, // 77: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	270, // 78: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	272, // 79: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	273, // 80: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	274, // 81: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	68,  // 82: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	275, // 83: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	276, // 84: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	268, // 85: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	269, // 86: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	106, // 87: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	103, // 88: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	257, // 89: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	111, // 90: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	270, // 91: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	114, // 92: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	270, // 93: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	68,  // 94: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	118, // 95: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	103, // 96: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	68,  // 97: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	121, // 98: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	69,  // 99: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	103, // 100: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	103, // 101: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	277, // 102: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	278, // 103: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	277, // 104: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	278, // 105: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	278, // 106: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	68,  // 107: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	277, // 108: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	68,  // 109: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	277, // 110: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	277, // 111: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	86,  // 112: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	279, // 113: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	130, // 114: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	278, // 115: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	68,  // 116: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	277, // 117: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	68,  // 118: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	280, // 119: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	281, // 120: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	136, // 121: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	144, // 122: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	258, // 123: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	147, // 124: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	149, // 125: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	148, // 126: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	156, // 127: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	87,  // 128: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	282, // 129: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	277, // 130: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	154, // 131: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	283, // 132: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	284, // 133: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	152, // 134: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	153, // 135: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	285, // 136: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	103, // 137: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	161, // 138: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	162, // 139: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	165, // 140: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	165, // 141: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	103, // 142: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	162, // 143: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	68,  // 144: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	188, // 145: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	189, // 146: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	189, // 147: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	278, // 148: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	286, // 149: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	200, // 150: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	201, // 151: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	259, // 152: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	202, // 153: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	207, // 154: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	221, // 155: flow.v1.History.rates:type_name -> flow.v1.Rates
-	210, // 156: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	68,  // 157: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	278, // 158: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	210, // 159: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	213, // 160: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	68,  // 161: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	278, // 162: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	214, // 163: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	219, // 164: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	220, // 165: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	260, // 166: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	224, // 167: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	227, // 168: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	287, // 169: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	231, // 170: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	288, // 171: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	289, // 172: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	290, // 173: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	243, // 174: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	245, // 175: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	282, // 176: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	248, // 177: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	248, // 178: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	248, // 179: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	69,  // 180: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	69,  // 181: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	71,  // 182: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	73,  // 183: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	77,  // 184: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	81,  // 185: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	84,  // 186: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	88,  // 187: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	89,  // 188: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	91,  // 189: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	117, // 190: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	120, // 191: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	123, // 192: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	92,  // 193: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	93,  // 194: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	96,  // 195: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	104, // 196: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	222, // 197: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	107, // 198: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	108, // 199: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	109, // 200: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	112, // 201: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	115, // 202: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	97,  // 203: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	98,  // 204: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	155, // 205: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	157, // 206: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	159, // 207: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	163, // 208: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 209: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	125, // 210: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	126, // 211: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	127, // 212: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	128, // 213: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	131, // 214: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	128, // 215: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	133, // 216: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	134, // 217: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	137, // 218: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	139, // 219: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	140, // 220: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	141, // 221: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	142, // 222: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	145, // 223: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	150, // 224: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	198, // 225: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	203, // 226: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	205, // 227: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	225, // 228: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	228, // 229: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	229, // 230: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	240, // 231: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	232, // 232: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	234, // 233: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	236, // 234: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	238, // 235: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	242, // 236: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	246, // 237: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	166, // 238: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	168, // 239: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	169, // 240: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	170, // 241: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	171, // 242: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	172, // 243: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	173, // 244: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	175, // 245: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	177, // 246: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	179, // 247: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	181, // 248: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	182, // 249: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	184, // 250: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	194, // 251: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	196, // 252: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	190, // 253: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	192, // 254: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	186, // 255: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 256: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 257: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 258: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 259: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 260: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 261: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 262: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 263: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	69,  // 264: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 265: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 266: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 267: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	34,  // 268: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	37,  // 269: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	38,  // 270: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	42,  // 271: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	43,  // 272: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	45,  // 273: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	46,  // 274: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	47,  // 275: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	50,  // 276: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	51,  // 277: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	54,  // 278: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	55,  // 279: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	56,  // 280: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	58,  // 281: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	61,  // 282: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	63,  // 283: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	66,  // 284: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 285: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 286: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 287: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 288: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	215, // 289: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	217, // 290: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	208, // 291: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	211, // 292: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	211, // 293: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	103, // 294: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	70,  // 295: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	72,  // 296: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	75,  // 297: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	79,  // 298: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	82,  // 299: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	85,  // 300: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	103, // 301: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	90,  // 302: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	103, // 303: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	119, // 304: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	122, // 305: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	124, // 306: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	103, // 307: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	94,  // 308: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	101, // 309: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	105, // 310: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	223, // 311: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	106, // 312: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	106, // 313: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	110, // 314: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	113, // 315: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	116, // 316: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	100, // 317: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	99,  // 318: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	156, // 319: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	158, // 320: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	160, // 321: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	164, // 322: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 323: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	129, // 324: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	129, // 325: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	129, // 326: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	129, // 327: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	132, // 328: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	129, // 329: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	129, // 330: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	135, // 331: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	138, // 332: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	144, // 333: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 334: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 335: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	143, // 336: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	146, // 337: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	151, // 338: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	199, // 339: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	204, // 340: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	206, // 341: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	226, // 342: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	129, // 343: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	230, // 344: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	241, // 345: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	233, // 346: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	235, // 347: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	237, // 348: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	239, // 349: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	144, // 350: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	247, // 351: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	167, // 352: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	129, // 353: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	129, // 354: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	129, // 355: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	129, // 356: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	176, // 357: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	174, // 358: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	176, // 359: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	178, // 360: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	180, // 361: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	176, // 362: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	183, // 363: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	185, // 364: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	195, // 365: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	197, // 366: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	191, // 367: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	193, // 368: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	187, // 369: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	70,  // 370: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	103, // 371: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	103, // 372: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	103, // 373: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	70,  // 374: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 375: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 376: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 377: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 378: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 379: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 380: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 381: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	35,  // 382: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	36,  // 383: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	39,  // 384: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	39,  // 385: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	44,  // 386: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	52,  // 387: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	291, // 388: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	48,  // 389: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	52,  // 390: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	52,  // 391: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	60,  // 392: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	60,  // 393: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	57,  // 394: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	59,  // 395: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	62,  // 396: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	64,  // 397: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	67,  // 398: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 399: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 400: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	31,  // 401: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 402: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	216, // 403: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	218, // 404: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	209, // 405: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	212, // 406: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	212, // 407: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	294, // [294:408] is the sub-list for method output_type
-	180, // [180:294] is the sub-list for method input_type
-	180, // [180:180] is the sub-list for extension type_name
-	180, // [180:180] is the sub-list for extension extendee
-	0,   // [0:180] is the sub-list for field type_name
+	277, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	41,  // 75: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	100, // 76: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 77: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	102, // 78: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	277, // 79: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	279, // 80: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	280, // 81: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	281, // 82: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	68,  // 83: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	282, // 84: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	283, // 85: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	275, // 86: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	276, // 87: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	106, // 88: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	103, // 89: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	264, // 90: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	111, // 91: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	277, // 92: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	114, // 93: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	277, // 94: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	68,  // 95: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	118, // 96: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	103, // 97: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	68,  // 98: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	121, // 99: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	69,  // 100: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	103, // 101: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	103, // 102: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	284, // 103: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	285, // 104: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	284, // 105: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	285, // 106: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	285, // 107: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	68,  // 108: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	284, // 109: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	68,  // 110: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	284, // 111: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	284, // 112: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	86,  // 113: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	286, // 114: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	130, // 115: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	285, // 116: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	68,  // 117: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	284, // 118: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	68,  // 119: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	287, // 120: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	288, // 121: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	136, // 122: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	144, // 123: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	265, // 124: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	147, // 125: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	149, // 126: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	148, // 127: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	156, // 128: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	87,  // 129: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	289, // 130: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	284, // 131: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	154, // 132: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	290, // 133: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	291, // 134: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	152, // 135: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	153, // 136: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	292, // 137: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	103, // 138: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	161, // 139: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	162, // 140: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	165, // 141: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	165, // 142: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	103, // 143: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	162, // 144: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	68,  // 145: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	41,  // 146: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	170, // 147: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	171, // 148: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	103, // 149: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	161, // 150: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	60,  // 151: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	173, // 152: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	53,  // 153: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	293, // 154: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	294, // 155: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	195, // 156: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	196, // 157: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	196, // 158: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	285, // 159: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	295, // 160: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	207, // 161: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	208, // 162: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	266, // 163: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	209, // 164: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	214, // 165: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	228, // 166: flow.v1.History.rates:type_name -> flow.v1.Rates
+	217, // 167: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	68,  // 168: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	285, // 169: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	217, // 170: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	220, // 171: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	68,  // 172: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	285, // 173: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	221, // 174: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	226, // 175: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	227, // 176: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	267, // 177: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	231, // 178: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	234, // 179: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	296, // 180: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	238, // 181: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	297, // 182: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	298, // 183: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	299, // 184: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	250, // 185: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	252, // 186: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	289, // 187: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	255, // 188: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	255, // 189: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	255, // 190: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	69,  // 191: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	69,  // 192: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	71,  // 193: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	73,  // 194: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	77,  // 195: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	81,  // 196: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	84,  // 197: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	88,  // 198: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	89,  // 199: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	91,  // 200: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	117, // 201: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	120, // 202: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	123, // 203: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	92,  // 204: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	93,  // 205: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	96,  // 206: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	104, // 207: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	229, // 208: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	107, // 209: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	108, // 210: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	109, // 211: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	112, // 212: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	115, // 213: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	97,  // 214: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	98,  // 215: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	155, // 216: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	157, // 217: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	159, // 218: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	163, // 219: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 220: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	125, // 221: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	126, // 222: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	127, // 223: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	128, // 224: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	131, // 225: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	128, // 226: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	133, // 227: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	134, // 228: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	137, // 229: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	139, // 230: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	140, // 231: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	141, // 232: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	142, // 233: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	145, // 234: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	150, // 235: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	205, // 236: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	210, // 237: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	212, // 238: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	232, // 239: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	235, // 240: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	236, // 241: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	247, // 242: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	239, // 243: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	241, // 244: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	243, // 245: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	245, // 246: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	249, // 247: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	253, // 248: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	166, // 249: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	175, // 250: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	168, // 251: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	172, // 252: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	176, // 253: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	177, // 254: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	178, // 255: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	179, // 256: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	180, // 257: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	182, // 258: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	184, // 259: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	186, // 260: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	188, // 261: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	189, // 262: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	191, // 263: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	201, // 264: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	203, // 265: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	197, // 266: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	199, // 267: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	193, // 268: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 269: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 270: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 271: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 272: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 273: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 274: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 275: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 276: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	69,  // 277: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 278: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 279: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 280: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	34,  // 281: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	37,  // 282: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	38,  // 283: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	42,  // 284: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	43,  // 285: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	45,  // 286: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	46,  // 287: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	47,  // 288: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	50,  // 289: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	51,  // 290: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	54,  // 291: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	55,  // 292: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	56,  // 293: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	58,  // 294: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	61,  // 295: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	63,  // 296: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	66,  // 297: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 298: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 299: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 300: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 301: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	222, // 302: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	224, // 303: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	215, // 304: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	218, // 305: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	218, // 306: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	103, // 307: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	70,  // 308: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	72,  // 309: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	75,  // 310: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	79,  // 311: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	82,  // 312: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	85,  // 313: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	103, // 314: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	90,  // 315: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	103, // 316: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	119, // 317: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	122, // 318: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	124, // 319: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	103, // 320: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	94,  // 321: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	101, // 322: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	105, // 323: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	230, // 324: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	106, // 325: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	106, // 326: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	110, // 327: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	113, // 328: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	116, // 329: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	100, // 330: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	99,  // 331: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	156, // 332: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	158, // 333: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	160, // 334: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	164, // 335: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 336: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	129, // 337: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	129, // 338: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	129, // 339: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	129, // 340: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	132, // 341: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	129, // 342: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	129, // 343: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	135, // 344: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	138, // 345: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	144, // 346: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 347: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 348: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	143, // 349: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	146, // 350: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	151, // 351: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	206, // 352: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	211, // 353: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	213, // 354: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	233, // 355: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	129, // 356: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	237, // 357: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	248, // 358: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	240, // 359: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	242, // 360: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	244, // 361: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	246, // 362: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	144, // 363: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	254, // 364: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	167, // 365: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	129, // 366: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	169, // 367: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	174, // 368: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	129, // 369: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	129, // 370: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	129, // 371: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	183, // 372: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	181, // 373: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	183, // 374: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	185, // 375: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	187, // 376: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	183, // 377: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	190, // 378: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	192, // 379: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	202, // 380: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	204, // 381: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	198, // 382: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	200, // 383: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	194, // 384: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	70,  // 385: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	103, // 386: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	103, // 387: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	103, // 388: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	70,  // 389: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 390: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 391: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 392: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 393: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 394: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 395: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 396: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	35,  // 397: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	36,  // 398: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	39,  // 399: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	39,  // 400: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	44,  // 401: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	52,  // 402: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	300, // 403: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	48,  // 404: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	52,  // 405: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	52,  // 406: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	60,  // 407: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	60,  // 408: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	57,  // 409: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	59,  // 410: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	62,  // 411: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	64,  // 412: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	67,  // 413: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 414: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 415: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	31,  // 416: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 417: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	223, // 418: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	225, // 419: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	216, // 420: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	219, // 421: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	219, // 422: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	307, // [307:423] is the sub-list for method output_type
+	191, // [191:307] is the sub-list for method input_type
+	191, // [191:191] is the sub-list for extension type_name
+	191, // [191:191] is the sub-list for extension extendee
+	0,   // [0:191] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -21925,14 +22624,14 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[125].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[146].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[205].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[212].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   260,
+			NumMessages:   267,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

@@ -774,6 +774,75 @@ func (Again) EnumDescriptor() ([]byte, []int) {
 	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
+type ImportOutcome int32
+
+const (
+	ImportOutcome_IMPORT_UNSPECIFIED ImportOutcome = 0
+	ImportOutcome_IMPORT_CREATED     ImportOutcome = 1
+	ImportOutcome_IMPORT_REPLACED    ImportOutcome = 2
+	// The actor already has the same state, maps and reminders.
+	ImportOutcome_IMPORT_IDENTICAL ImportOutcome = 3
+	// The actor was kept, because it exists with other data, and was not written before `replaceUntil`.
+	ImportOutcome_IMPORT_DIFFERENT ImportOutcome = 4
+	// The actor was kept, because one of its methods is running. Send it again later.
+	ImportOutcome_IMPORT_BUSY ImportOutcome = 5
+	// The actor was not written, because another actor has one of its unique values.
+	ImportOutcome_IMPORT_NOT_UNIQUE ImportOutcome = 6
+	// The entries were stored for a later request.
+	ImportOutcome_IMPORT_STAGED ImportOutcome = 7
+)
+
+// Enum value maps for ImportOutcome.
+var (
+	ImportOutcome_name = map[int32]string{
+		0: "IMPORT_UNSPECIFIED",
+		1: "IMPORT_CREATED",
+		2: "IMPORT_REPLACED",
+		3: "IMPORT_IDENTICAL",
+		4: "IMPORT_DIFFERENT",
+		5: "IMPORT_BUSY",
+		6: "IMPORT_NOT_UNIQUE",
+		7: "IMPORT_STAGED",
+	}
+	ImportOutcome_value = map[string]int32{
+		"IMPORT_UNSPECIFIED": 0,
+		"IMPORT_CREATED":     1,
+		"IMPORT_REPLACED":    2,
+		"IMPORT_IDENTICAL":   3,
+		"IMPORT_DIFFERENT":   4,
+		"IMPORT_BUSY":        5,
+		"IMPORT_NOT_UNIQUE":  6,
+		"IMPORT_STAGED":      7,
+	}
+)
+
+func (x ImportOutcome) Enum() *ImportOutcome {
+	p := new(ImportOutcome)
+	*p = x
+	return p
+}
+
+func (x ImportOutcome) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ImportOutcome) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_commands_proto_enumTypes[12].Descriptor()
+}
+
+func (ImportOutcome) Type() protoreflect.EnumType {
+	return &file_messages_commands_proto_enumTypes[12]
+}
+
+func (x ImportOutcome) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ImportOutcome.Descriptor instead.
+func (ImportOutcome) EnumDescriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{12}
+}
+
 // The arguments of a call. Each is a JSON value that is passed from client to worker without being
 // decoded. A large value is replaced by a reference, here and in every other field that stores a
 // value (see messages/value.go).
@@ -13682,9 +13751,10 @@ func (x *RecordLogin) GetBy() *By {
 type RecordEdit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // name or id
-	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`     // what changed, such as "actor Cart ada"
-	Detail        string                 `protobuf:"bytes,610,opt,name=detail,proto3" json:"detail,omitempty"` // as in Audited; from LevelBulkRepair on
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`         // name or id
+	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`       // what changed, such as "actor Cart ada"
+	Detail        string                 `protobuf:"bytes,610,opt,name=detail,proto3" json:"detail,omitempty"`   // as in Audited; from LevelBulkRepair on
+	Imported      *ImportCounts          `protobuf:"bytes,4,opt,name=imported,proto3" json:"imported,omitempty"` // added to a recent record with the same field, if there is one
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -13746,6 +13816,13 @@ func (x *RecordEdit) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *RecordEdit) GetImported() *ImportCounts {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
 }
 
 func (x *RecordEdit) GetBy() *By {
@@ -15229,6 +15306,7 @@ type Reply struct {
 	//	*Reply_Call
 	//	*Reply_Replies
 	//	*Reply_ChunkPut
+	//	*Reply_Imported
 	//	*Reply_Ticked
 	//	*Reply_Blobs
 	//	*Reply_State
@@ -15335,6 +15413,15 @@ func (x *Reply) GetChunkPut() *ChunkPut {
 	return nil
 }
 
+func (x *Reply) GetImported() *ImportResults {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_Imported); ok {
+			return x.Imported
+		}
+	}
+	return nil
+}
+
 func (x *Reply) GetTicked() *Ticked {
 	if x != nil {
 		if x, ok := x.Result.(*Reply_Ticked); ok {
@@ -15390,6 +15477,10 @@ type Reply_ChunkPut struct {
 	ChunkPut *ChunkPut `protobuf:"bytes,56,opt,name=chunk_put,json=chunkPut,proto3,oneof"`
 }
 
+type Reply_Imported struct {
+	Imported *ImportResults `protobuf:"bytes,490,opt,name=imported,proto3,oneof"`
+}
+
 type Reply_Ticked struct {
 	Ticked *Ticked `protobuf:"bytes,74,opt,name=ticked,proto3,oneof"`
 }
@@ -15413,6 +15504,8 @@ func (*Reply_Call) isReply_Result() {}
 func (*Reply_Replies) isReply_Result() {}
 
 func (*Reply_ChunkPut) isReply_Result() {}
+
+func (*Reply_Imported) isReply_Result() {}
 
 func (*Reply_Ticked) isReply_Result() {}
 
@@ -16339,6 +16432,396 @@ func (x *Abort) GetRequeue() bool {
 	return false
 }
 
+// ImportActors creates or replaces actors of one class. It needs LevelImports.
+type ImportActors struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
+	ReplaceUntil  int64                  `protobuf:"varint,3,opt,name=replace_until,json=replaceUntil,proto3" json:"replace_until,omitempty"` // as in ImportRequest
+	Actors        []*ActorData           `protobuf:"bytes,4,rep,name=actors,proto3" json:"actors,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportActors) Reset() {
+	*x = ImportActors{}
+	mi := &file_messages_commands_proto_msgTypes[174]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportActors) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportActors) ProtoMessage() {}
+
+func (x *ImportActors) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[174]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
+func (*ImportActors) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+}
+
+func (x *ImportActors) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ImportActors) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ImportActors) GetReplaceUntil() int64 {
+	if x != nil {
+		return x.ReplaceUntil
+	}
+	return 0
+}
+
+func (x *ImportActors) GetActors() []*ActorData {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+// ActorData is an actor as an export reads it, or as an import writes it.
+type ActorData struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ActorId       string                 `protobuf:"bytes,1,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	State         []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // with stored handles; empty if the actor has only reminders
+	Reminders     []*DueReminder         `protobuf:"bytes,3,rep,name=reminders,proto3" json:"reminders,omitempty"`
+	Maps          []*MapWrites           `protobuf:"bytes,4,rep,name=maps,proto3" json:"maps,omitempty"`
+	More          bool                   `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`             // maps has further entries
+	Generation    uint64                 `protobuf:"varint,6,opt,name=generation,proto3" json:"generation,omitempty"` // import: the generation that has the earlier entries
+	Written       int64                  `protobuf:"varint,7,opt,name=written,proto3" json:"written,omitempty"`       // export: when the state or a reminder was last written
+	Taken         string                 `protobuf:"bytes,8,opt,name=taken,proto3" json:"taken,omitempty"`            // export: see ActorDataQuery.states
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorData) Reset() {
+	*x = ActorData{}
+	mi := &file_messages_commands_proto_msgTypes[175]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorData) ProtoMessage() {}
+
+func (x *ActorData) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[175]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
+func (*ActorData) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+}
+
+func (x *ActorData) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *ActorData) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *ActorData) GetReminders() []*DueReminder {
+	if x != nil {
+		return x.Reminders
+	}
+	return nil
+}
+
+func (x *ActorData) GetMaps() []*MapWrites {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+func (x *ActorData) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *ActorData) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *ActorData) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
+func (x *ActorData) GetTaken() string {
+	if x != nil {
+		return x.Taken
+	}
+	return ""
+}
+
+type DueReminder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"` // without the class
+	Due           int64                  `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"`      // Unix microseconds
+	Every         int64                  `protobuf:"varint,3,opt,name=every,proto3" json:"every,omitempty"`  // milliseconds; 0: once
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DueReminder) Reset() {
+	*x = DueReminder{}
+	mi := &file_messages_commands_proto_msgTypes[176]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DueReminder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DueReminder) ProtoMessage() {}
+
+func (x *DueReminder) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[176]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
+func (*DueReminder) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+}
+
+func (x *DueReminder) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *DueReminder) GetDue() int64 {
+	if x != nil {
+		return x.Due
+	}
+	return 0
+}
+
+func (x *DueReminder) GetEvery() int64 {
+	if x != nil {
+		return x.Every
+	}
+	return 0
+}
+
+// What an import did with one actor.
+type ImportResult struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Outcome ImportOutcome          `protobuf:"varint,1,opt,name=outcome,proto3,enum=flow.v1.ImportOutcome" json:"outcome,omitempty"`
+	// For IMPORT_NOT_UNIQUE, the attribute whose value another actor has.
+	Attribute string `protobuf:"bytes,2,opt,name=attribute,proto3" json:"attribute,omitempty"`
+	// For IMPORT_STAGED, the generation that the actor's next request must name.
+	Generation    uint64 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportResult) Reset() {
+	*x = ImportResult{}
+	mi := &file_messages_commands_proto_msgTypes[177]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportResult) ProtoMessage() {}
+
+func (x *ImportResult) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[177]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
+func (*ImportResult) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+}
+
+func (x *ImportResult) GetOutcome() ImportOutcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return ImportOutcome_IMPORT_UNSPECIFIED
+}
+
+func (x *ImportResult) GetAttribute() string {
+	if x != nil {
+		return x.Attribute
+	}
+	return ""
+}
+
+func (x *ImportResult) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+type ImportResults struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*ImportResult        `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportResults) Reset() {
+	*x = ImportResults{}
+	mi := &file_messages_commands_proto_msgTypes[178]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportResults) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportResults) ProtoMessage() {}
+
+func (x *ImportResults) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[178]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
+func (*ImportResults) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+}
+
+func (x *ImportResults) GetResults() []*ImportResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// ImportCounts is added to the audit record of an import. It needs LevelImports.
+type ImportCounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Created       uint64                 `protobuf:"varint,1,opt,name=created,proto3" json:"created,omitempty"`
+	Replaced      uint64                 `protobuf:"varint,2,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportCounts) Reset() {
+	*x = ImportCounts{}
+	mi := &file_messages_commands_proto_msgTypes[179]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportCounts) ProtoMessage() {}
+
+func (x *ImportCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[179]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
+func (*ImportCounts) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+}
+
+func (x *ImportCounts) GetCreated() uint64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *ImportCounts) GetReplaced() uint64 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
 // MapWrites changes one of an actor's stored maps, and creates the map if necessary.
 type MapWrites struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16350,7 +16833,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16362,7 +16845,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16375,7 +16858,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -16405,7 +16888,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16417,7 +16900,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16430,7 +16913,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -16462,7 +16945,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16474,7 +16957,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16487,7 +16970,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *MapInfo) GetName() string {
@@ -16534,7 +17017,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16546,7 +17029,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16559,7 +17042,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *MapRange) GetMap() string {
@@ -16624,7 +17107,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16636,7 +17119,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16649,7 +17132,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -16676,7 +17159,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16688,7 +17171,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16701,7 +17184,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -16721,7 +17204,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16733,7 +17216,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16746,7 +17229,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -16766,7 +17249,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16778,7 +17261,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16791,7 +17274,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -16810,7 +17293,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16822,7 +17305,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16835,7 +17318,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -16848,7 +17331,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16860,7 +17343,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16873,7 +17356,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -16899,7 +17382,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16911,7 +17394,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16924,7 +17407,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -16975,7 +17458,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16987,7 +17470,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17000,7 +17483,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *AppSocket) GetName() string {
@@ -17034,7 +17517,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17046,7 +17529,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17059,7 +17542,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -17103,7 +17586,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17115,7 +17598,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17128,7 +17611,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -17177,7 +17660,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17189,7 +17672,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17202,7 +17685,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -17279,7 +17762,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17291,7 +17774,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17304,7 +17787,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -17333,7 +17816,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17345,7 +17828,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17358,7 +17841,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -17378,7 +17861,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17390,7 +17873,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17403,7 +17886,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -17426,7 +17909,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17438,7 +17921,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17451,7 +17934,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -17494,7 +17977,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17506,7 +17989,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17519,7 +18002,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18763,13 +19246,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05email\x18\x04 \x01(\tR\x05email\x12\x0e\n" +
 	"\x02id\x18\x05 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\x9e\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\xd1\x01\n" +
 	"\n" +
 	"RecordEdit\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x17\n" +
-	"\x06detail\x18\xe2\x04 \x01(\tR\x06detail\x12\x1b\n" +
+	"\x06detail\x18\xe2\x04 \x01(\tR\x06detail\x121\n" +
+	"\bimported\x18\x04 \x01(\v2\x15.flow.v1.ImportCountsR\bimported\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\x83\x01\x10\x02\x18\x00 \x00\"\xa1\x01\n" +
 	"\x0eReviewManifest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -18878,7 +19362,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
 	"\x04line\x18\x03 \x01(\rR\x04line\x12\x16\n" +
-	"\x06column\x18\x04 \x01(\rR\x06column\"\xca\x03\n" +
+	"\x06column\x18\x04 \x01(\rR\x06column\"\x81\x04\n" +
 	"\x05Reply\x12(\n" +
 	"\x05error\x18\x01 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12/\n" +
 	"\benqueued\x18\x02 \x01(\v2\x11.flow.v1.EnqueuedH\x00R\benqueued\x12,\n" +
@@ -18886,7 +19370,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tcompleted\x18\x04 \x01(\v2\x12.flow.v1.CompletedH\x00R\tcompleted\x12(\n" +
 	"\x04call\x18\x05 \x01(\v2\x12.flow.v1.CallReplyH\x00R\x04call\x12,\n" +
 	"\areplies\x18\x06 \x01(\v2\x10.flow.v1.RepliesH\x00R\areplies\x120\n" +
-	"\tchunk_put\x188 \x01(\v2\x11.flow.v1.ChunkPutH\x00R\bchunkPut\x12)\n" +
+	"\tchunk_put\x188 \x01(\v2\x11.flow.v1.ChunkPutH\x00R\bchunkPut\x125\n" +
+	"\bimported\x18\xea\x03 \x01(\v2\x16.flow.v1.ImportResultsH\x00R\bimported\x12)\n" +
 	"\x06ticked\x18J \x01(\v2\x0f.flow.v1.TickedH\x00R\x06ticked\x12-\n" +
 	"\x05blobs\x18\xdc\x01 \x01(\v2\x14.flow.v1.BlobRecordsH\x00R\x05blobs\x12\x16\n" +
 	"\x05state\x189 \x01(\fH\x00R\x05stateB\b\n" +
@@ -18980,7 +19465,38 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x18\n" +
-	"\arequeue\x18\x05 \x01(\bR\arequeue:\x04\x90\xb5\x18\x01\"J\n" +
+	"\arequeue\x18\x05 \x01(\bR\arequeue:\x04\x90\xb5\x18\x01\"\xa1\x01\n" +
+	"\fImportActors\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12#\n" +
+	"\rreplace_until\x18\x03 \x01(\x03R\freplaceUntil\x12*\n" +
+	"\x06actors\x18\x04 \x03(\v2\x12.flow.v1.ActorDataR\x06actors:\f\x8a\xb5\x18\b\b^\x10\x01\x18\x01 \x00\"\xfc\x01\n" +
+	"\tActorData\x12\x19\n" +
+	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\fR\x05state\x122\n" +
+	"\treminders\x18\x03 \x03(\v2\x14.flow.v1.DueReminderR\treminders\x12&\n" +
+	"\x04maps\x18\x04 \x03(\v2\x12.flow.v1.MapWritesR\x04maps\x12\x12\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x06 \x01(\x04R\n" +
+	"generation\x12\x18\n" +
+	"\awritten\x18\a \x01(\x03R\awritten\x12\x14\n" +
+	"\x05taken\x18\b \x01(\tR\x05taken\"M\n" +
+	"\vDueReminder\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
+	"\x03due\x18\x02 \x01(\x03R\x03due\x12\x14\n" +
+	"\x05every\x18\x03 \x01(\x03R\x05every\"~\n" +
+	"\fImportResult\x120\n" +
+	"\aoutcome\x18\x01 \x01(\x0e2\x16.flow.v1.ImportOutcomeR\aoutcome\x12\x1c\n" +
+	"\tattribute\x18\x02 \x01(\tR\tattribute\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x03 \x01(\x04R\n" +
+	"generation\"@\n" +
+	"\rImportResults\x12/\n" +
+	"\aresults\x18\x01 \x03(\v2\x15.flow.v1.ImportResultR\aresults\"D\n" +
+	"\fImportCounts\x12\x18\n" +
+	"\acreated\x18\x01 \x01(\x04R\acreated\x12\x1a\n" +
+	"\breplaced\x18\x02 \x01(\x04R\breplaced\"J\n" +
 	"\tMapWrites\x12\x10\n" +
 	"\x03map\x18\x01 \x01(\tR\x03map\x12+\n" +
 	"\aentries\x18\x02 \x03(\v2\x11.flow.v1.MapEntryR\aentries\"2\n" +
@@ -19166,7 +19682,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05Again\x12\r\n" +
 	"\tAGAIN_NOT\x10\x00\x12\x12\n" +
 	"\x0eAGAIN_REPEATED\x10\x01\x12\x12\n" +
-	"\x0eAGAIN_RELEASED\x10\x02B&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\x0eAGAIN_RELEASED\x10\x02*\xb7\x01\n" +
+	"\rImportOutcome\x12\x16\n" +
+	"\x12IMPORT_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eIMPORT_CREATED\x10\x01\x12\x13\n" +
+	"\x0fIMPORT_REPLACED\x10\x02\x12\x14\n" +
+	"\x10IMPORT_IDENTICAL\x10\x03\x12\x14\n" +
+	"\x10IMPORT_DIFFERENT\x10\x04\x12\x0f\n" +
+	"\vIMPORT_BUSY\x10\x05\x12\x15\n" +
+	"\x11IMPORT_NOT_UNIQUE\x10\x06\x12\x11\n" +
+	"\rIMPORT_STAGED\x10\aB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_commands_proto_rawDescOnce sync.Once
@@ -19180,8 +19705,8 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 	return file_messages_commands_proto_rawDescData
 }
 
-var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 195)
+var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 201)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -19195,428 +19720,442 @@ var file_messages_commands_proto_goTypes = []any{
 	(CallRepair)(0),             // 9: flow.v1.CallRepair
 	(ErrorKind)(0),              // 10: flow.v1.ErrorKind
 	(Again)(0),                  // 11: flow.v1.Again
-	(*Arguments)(nil),           // 12: flow.v1.Arguments
-	(*NamedValue)(nil),          // 13: flow.v1.NamedValue
-	(*Failure)(nil),             // 14: flow.v1.Failure
-	(*Event)(nil),               // 15: flow.v1.Event
-	(*Call)(nil),                // 16: flow.v1.Call
-	(*Step)(nil),                // 17: flow.v1.Step
-	(*Closure)(nil),             // 18: flow.v1.Closure
-	(*InheritedCode)(nil),       // 19: flow.v1.InheritedCode
-	(*Loop)(nil),                // 20: flow.v1.Loop
-	(*StepPolicy)(nil),          // 21: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 22: flow.v1.Awaited
-	(*Arrival)(nil),             // 23: flow.v1.Arrival
-	(*Enqueue)(nil),             // 24: flow.v1.Enqueue
-	(*Arrive)(nil),              // 25: flow.v1.Arrive
-	(*ConfigureQueue)(nil),      // 26: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 27: flow.v1.Binding
-	(*Bind)(nil),                // 28: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 29: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 30: flow.v1.Publish
-	(*FanOut)(nil),              // 31: flow.v1.FanOut
-	(*Copy)(nil),                // 32: flow.v1.Copy
-	(*RedriveDead)(nil),         // 33: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 34: flow.v1.DropDead
-	(*EditDead)(nil),            // 35: flow.v1.EditDead
-	(*Part)(nil),                // 36: flow.v1.Part
-	(*Evaluation)(nil),          // 37: flow.v1.Evaluation
-	(*Variable)(nil),            // 38: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 39: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 40: flow.v1.Rerun
-	(*Place)(nil),               // 41: flow.v1.Place
-	(*Steer)(nil),               // 42: flow.v1.Steer
-	(*Answer)(nil),              // 43: flow.v1.Answer
-	(*Ask)(nil),                 // 44: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 45: flow.v1.AnswerSocket
-	(*Undelivered)(nil),         // 46: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 47: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 48: flow.v1.EndedStep
-	(*Throttle)(nil),            // 49: flow.v1.Throttle
-	(*PutChunk)(nil),            // 50: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 51: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 52: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 53: flow.v1.Grant
-	(*Revoke)(nil),              // 54: flow.v1.Revoke
-	(*EndSession)(nil),          // 55: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 56: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 57: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 58: flow.v1.ForgetNode
-	(*Complete)(nil),            // 59: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 60: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 61: flow.v1.Cancel
-	(*BlockParent)(nil),         // 62: flow.v1.BlockParent
-	(*Tick)(nil),                // 63: flow.v1.Tick
-	(*ClockGap)(nil),            // 64: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 65: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 66: flow.v1.ConfigureProcessor
-	(*CanaryRoute)(nil),         // 67: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 68: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 69: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 70: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 71: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 72: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 73: flow.v1.ScheduleState
-	(*Leap)(nil),                // 74: flow.v1.Leap
-	(*FireSchedule)(nil),        // 75: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 76: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 77: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 78: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 79: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 80: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 81: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 82: flow.v1.Backfill
-	(*Ticked)(nil),              // 83: flow.v1.Ticked
-	(*Retention)(nil),           // 84: flow.v1.Retention
-	(*PlugTo)(nil),              // 85: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 86: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 87: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 88: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 89: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 90: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 91: flow.v1.Ingest
-	(*IngestItem)(nil),          // 92: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 93: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 94: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 95: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 96: flow.v1.Deliver
-	(*Parcel)(nil),              // 97: flow.v1.Parcel
-	(*Delivered)(nil),           // 98: flow.v1.Delivered
-	(*KeyRules)(nil),            // 99: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 100: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 101: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 102: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 103: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 104: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 105: flow.v1.RemoveClass
-	(*Changes)(nil),             // 106: flow.v1.Changes
-	(*AskReply)(nil),            // 107: flow.v1.AskReply
-	(*JournalRef)(nil),          // 108: flow.v1.JournalRef
-	(*Reminder)(nil),            // 109: flow.v1.Reminder
-	(*Request)(nil),             // 110: flow.v1.Request
-	(*SendCall)(nil),            // 111: flow.v1.SendCall
-	(*AppendItems)(nil),         // 112: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 113: flow.v1.TurnInput
-	(*Turn)(nil),                // 114: flow.v1.Turn
-	(*TurnStart)(nil),           // 115: flow.v1.TurnStart
-	(*StepStart)(nil),           // 116: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 117: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 118: flow.v1.Orphan
-	(*RerunCall)(nil),           // 119: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 120: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 121: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 122: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 123: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 124: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 125: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 126: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 127: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 128: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 129: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 130: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 131: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 132: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 133: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 134: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 135: flow.v1.Found
-	(*NodeInfo)(nil),            // 136: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 137: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 138: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 139: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 140: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 141: flow.v1.EndRepair
-	(*NodeRemove)(nil),          // 142: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 143: flow.v1.Rebalance
-	(*Create)(nil),              // 144: flow.v1.Create
-	(*By)(nil),                  // 145: flow.v1.By
-	(*Function)(nil),            // 146: flow.v1.Function
-	(*Parameter)(nil),           // 147: flow.v1.Parameter
-	(*Update)(nil),              // 148: flow.v1.Update
-	(*Delete)(nil),              // 149: flow.v1.Delete
-	(*StoreCommit)(nil),         // 150: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 151: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 152: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 153: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 154: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 155: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 156: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 157: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 158: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 159: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 160: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 161: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 162: flow.v1.SocketPlace
-	(*Point)(nil),               // 163: flow.v1.Point
-	(*ModelChange)(nil),         // 164: flow.v1.ModelChange
-	(*Report)(nil),              // 165: flow.v1.Report
-	(*DeploymentReport)(nil),    // 166: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 167: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 168: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 169: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 170: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 171: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 172: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 173: flow.v1.ErrorInfo
-	(*Location)(nil),            // 174: flow.v1.Location
-	(*Reply)(nil),               // 175: flow.v1.Reply
-	(*Replies)(nil),             // 176: flow.v1.Replies
-	(*ChunkPut)(nil),            // 177: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 178: flow.v1.Enqueued
-	(*Changed)(nil),             // 179: flow.v1.Changed
-	(*Deliveries)(nil),          // 180: flow.v1.Deliveries
-	(*Completed)(nil),           // 181: flow.v1.Completed
-	(*CallReply)(nil),           // 182: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 183: flow.v1.DeadLetter
-	(*Start)(nil),               // 184: flow.v1.Start
-	(*Abort)(nil),               // 185: flow.v1.Abort
-	(*MapWrites)(nil),           // 186: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 187: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 188: flow.v1.MapInfo
-	(*MapRange)(nil),            // 189: flow.v1.MapRange
-	(*MapPage)(nil),             // 190: flow.v1.MapPage
-	(*Notified)(nil),            // 191: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 192: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 193: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 194: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 195: flow.v1.Ended
-	(*Manifest)(nil),            // 196: flow.v1.Manifest
-	(*AppSocket)(nil),           // 197: flow.v1.AppSocket
-	(*Progress)(nil),            // 198: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 199: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 200: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 201: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 202: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 203: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 204: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 205: flow.v1.LeaseBlobs
-	nil,                         // 206: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 207: flow.v1.FunctionKind
-	(*Code)(nil),                // 208: flow.v1.Code
-	(*ExternalCode)(nil),        // 209: flow.v1.ExternalCode
-	(*Object)(nil),              // 210: flow.v1.Object
-	(*Setting)(nil),             // 211: flow.v1.Setting
-	(*Webhook)(nil),             // 212: flow.v1.Webhook
-	(ArgumentKind)(0),           // 213: flow.v1.ArgumentKind
-	(Kind)(0),                   // 214: flow.v1.Kind
-	(*StoredCommit)(nil),        // 215: flow.v1.StoredCommit
-	(*Socket)(nil),              // 216: flow.v1.Socket
-	(*BuildProblem)(nil),        // 217: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 218: flow.v1.BackupStatus
+	(ImportOutcome)(0),          // 12: flow.v1.ImportOutcome
+	(*Arguments)(nil),           // 13: flow.v1.Arguments
+	(*NamedValue)(nil),          // 14: flow.v1.NamedValue
+	(*Failure)(nil),             // 15: flow.v1.Failure
+	(*Event)(nil),               // 16: flow.v1.Event
+	(*Call)(nil),                // 17: flow.v1.Call
+	(*Step)(nil),                // 18: flow.v1.Step
+	(*Closure)(nil),             // 19: flow.v1.Closure
+	(*InheritedCode)(nil),       // 20: flow.v1.InheritedCode
+	(*Loop)(nil),                // 21: flow.v1.Loop
+	(*StepPolicy)(nil),          // 22: flow.v1.StepPolicy
+	(*Awaited)(nil),             // 23: flow.v1.Awaited
+	(*Arrival)(nil),             // 24: flow.v1.Arrival
+	(*Enqueue)(nil),             // 25: flow.v1.Enqueue
+	(*Arrive)(nil),              // 26: flow.v1.Arrive
+	(*ConfigureQueue)(nil),      // 27: flow.v1.ConfigureQueue
+	(*Binding)(nil),             // 28: flow.v1.Binding
+	(*Bind)(nil),                // 29: flow.v1.Bind
+	(*RemoveQueue)(nil),         // 30: flow.v1.RemoveQueue
+	(*Publish)(nil),             // 31: flow.v1.Publish
+	(*FanOut)(nil),              // 32: flow.v1.FanOut
+	(*Copy)(nil),                // 33: flow.v1.Copy
+	(*RedriveDead)(nil),         // 34: flow.v1.RedriveDead
+	(*DropDead)(nil),            // 35: flow.v1.DropDead
+	(*EditDead)(nil),            // 36: flow.v1.EditDead
+	(*Part)(nil),                // 37: flow.v1.Part
+	(*Evaluation)(nil),          // 38: flow.v1.Evaluation
+	(*Variable)(nil),            // 39: flow.v1.Variable
+	(*StartWorkflow)(nil),       // 40: flow.v1.StartWorkflow
+	(*Rerun)(nil),               // 41: flow.v1.Rerun
+	(*Place)(nil),               // 42: flow.v1.Place
+	(*Steer)(nil),               // 43: flow.v1.Steer
+	(*Answer)(nil),              // 44: flow.v1.Answer
+	(*Ask)(nil),                 // 45: flow.v1.Ask
+	(*AnswerSocket)(nil),        // 46: flow.v1.AnswerSocket
+	(*Undelivered)(nil),         // 47: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 48: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 49: flow.v1.EndedStep
+	(*Throttle)(nil),            // 50: flow.v1.Throttle
+	(*PutChunk)(nil),            // 51: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 52: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 53: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 54: flow.v1.Grant
+	(*Revoke)(nil),              // 55: flow.v1.Revoke
+	(*EndSession)(nil),          // 56: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 57: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 58: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 59: flow.v1.ForgetNode
+	(*Complete)(nil),            // 60: flow.v1.Complete
+	(*CompleteBatch)(nil),       // 61: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 62: flow.v1.Cancel
+	(*BlockParent)(nil),         // 63: flow.v1.BlockParent
+	(*Tick)(nil),                // 64: flow.v1.Tick
+	(*ClockGap)(nil),            // 65: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 66: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 67: flow.v1.ConfigureProcessor
+	(*CanaryRoute)(nil),         // 68: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 69: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 70: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 71: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 72: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 73: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 74: flow.v1.ScheduleState
+	(*Leap)(nil),                // 75: flow.v1.Leap
+	(*FireSchedule)(nil),        // 76: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 77: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 78: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 79: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 80: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 81: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 82: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 83: flow.v1.Backfill
+	(*Ticked)(nil),              // 84: flow.v1.Ticked
+	(*Retention)(nil),           // 85: flow.v1.Retention
+	(*PlugTo)(nil),              // 86: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 87: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 88: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 89: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 90: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 91: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 92: flow.v1.Ingest
+	(*IngestItem)(nil),          // 93: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 94: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 95: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 96: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 97: flow.v1.Deliver
+	(*Parcel)(nil),              // 98: flow.v1.Parcel
+	(*Delivered)(nil),           // 99: flow.v1.Delivered
+	(*KeyRules)(nil),            // 100: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 101: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 102: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 103: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 104: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 105: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 106: flow.v1.RemoveClass
+	(*Changes)(nil),             // 107: flow.v1.Changes
+	(*AskReply)(nil),            // 108: flow.v1.AskReply
+	(*JournalRef)(nil),          // 109: flow.v1.JournalRef
+	(*Reminder)(nil),            // 110: flow.v1.Reminder
+	(*Request)(nil),             // 111: flow.v1.Request
+	(*SendCall)(nil),            // 112: flow.v1.SendCall
+	(*AppendItems)(nil),         // 113: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 114: flow.v1.TurnInput
+	(*Turn)(nil),                // 115: flow.v1.Turn
+	(*TurnStart)(nil),           // 116: flow.v1.TurnStart
+	(*StepStart)(nil),           // 117: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 118: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 119: flow.v1.Orphan
+	(*RerunCall)(nil),           // 120: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 121: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 122: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 123: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 124: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 125: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 126: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 127: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 128: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 129: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 130: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 131: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 132: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 133: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 134: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 135: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 136: flow.v1.Found
+	(*NodeInfo)(nil),            // 137: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 138: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 139: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 140: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 141: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 142: flow.v1.EndRepair
+	(*NodeRemove)(nil),          // 143: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 144: flow.v1.Rebalance
+	(*Create)(nil),              // 145: flow.v1.Create
+	(*By)(nil),                  // 146: flow.v1.By
+	(*Function)(nil),            // 147: flow.v1.Function
+	(*Parameter)(nil),           // 148: flow.v1.Parameter
+	(*Update)(nil),              // 149: flow.v1.Update
+	(*Delete)(nil),              // 150: flow.v1.Delete
+	(*StoreCommit)(nil),         // 151: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 152: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 153: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 154: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 155: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 156: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 157: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 158: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 159: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 160: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 161: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 162: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 163: flow.v1.SocketPlace
+	(*Point)(nil),               // 164: flow.v1.Point
+	(*ModelChange)(nil),         // 165: flow.v1.ModelChange
+	(*Report)(nil),              // 166: flow.v1.Report
+	(*DeploymentReport)(nil),    // 167: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 168: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 169: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 170: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 171: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 172: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 173: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 174: flow.v1.ErrorInfo
+	(*Location)(nil),            // 175: flow.v1.Location
+	(*Reply)(nil),               // 176: flow.v1.Reply
+	(*Replies)(nil),             // 177: flow.v1.Replies
+	(*ChunkPut)(nil),            // 178: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 179: flow.v1.Enqueued
+	(*Changed)(nil),             // 180: flow.v1.Changed
+	(*Deliveries)(nil),          // 181: flow.v1.Deliveries
+	(*Completed)(nil),           // 182: flow.v1.Completed
+	(*CallReply)(nil),           // 183: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 184: flow.v1.DeadLetter
+	(*Start)(nil),               // 185: flow.v1.Start
+	(*Abort)(nil),               // 186: flow.v1.Abort
+	(*ImportActors)(nil),        // 187: flow.v1.ImportActors
+	(*ActorData)(nil),           // 188: flow.v1.ActorData
+	(*DueReminder)(nil),         // 189: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 190: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 191: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 192: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 193: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 194: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 195: flow.v1.MapInfo
+	(*MapRange)(nil),            // 196: flow.v1.MapRange
+	(*MapPage)(nil),             // 197: flow.v1.MapPage
+	(*Notified)(nil),            // 198: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 199: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 200: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 201: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 202: flow.v1.Ended
+	(*Manifest)(nil),            // 203: flow.v1.Manifest
+	(*AppSocket)(nil),           // 204: flow.v1.AppSocket
+	(*Progress)(nil),            // 205: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 206: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 207: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 208: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 209: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 210: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 211: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 212: flow.v1.LeaseBlobs
+	nil,                         // 213: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 214: flow.v1.FunctionKind
+	(*Code)(nil),                // 215: flow.v1.Code
+	(*ExternalCode)(nil),        // 216: flow.v1.ExternalCode
+	(*Object)(nil),              // 217: flow.v1.Object
+	(*Setting)(nil),             // 218: flow.v1.Setting
+	(*Webhook)(nil),             // 219: flow.v1.Webhook
+	(ArgumentKind)(0),           // 220: flow.v1.ArgumentKind
+	(Kind)(0),                   // 221: flow.v1.Kind
+	(*StoredCommit)(nil),        // 222: flow.v1.StoredCommit
+	(*Socket)(nil),              // 223: flow.v1.Socket
+	(*BuildProblem)(nil),        // 224: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 225: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
-	13,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
-	14,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
-	14,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
+	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
+	15,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
+	15,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	0,   // 3: flow.v1.Call.state:type_name -> flow.v1.CallState
-	15,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
-	14,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
-	12,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	17,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
-	22,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	40,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	16,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
+	15,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
+	13,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	18,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
+	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	207, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	198, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	21,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	21,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	20,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	19,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	18,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	214, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	205, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	20,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	19,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
 	2,   // 18: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	12,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	12,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	21,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	84,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	27,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	12,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	30,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	32,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	12,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	13,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	13,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	22,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	85,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	28,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	13,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	31,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	33,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	13,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
 	3,   // 28: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	12,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	21,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	37,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	38,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	13,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	22,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	38,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	39,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
 	4,   // 33: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	24,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	36,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	40,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	41,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	43,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	24,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	17,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
-	43,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	24,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	17,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	17,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	25,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	37,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	41,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	42,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	44,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	25,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	18,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
+	44,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	25,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	18,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	18,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	14,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	39,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	12,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	21,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	97,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	15,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	40,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	13,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	22,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	98,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 51: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	57,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	58,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	14,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	13,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	106, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	198, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	59,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	208, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	67,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	208, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	85,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	86,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	147, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	84,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	72,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	207, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	99,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	72,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	74,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	12,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	77,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	12,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	76,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	80,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	77,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	76,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	173, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	89,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	92,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	24,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	51,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	30,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	92,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	97,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	102, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	145, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	110, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	109, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	186, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	22,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	12,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	108, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	108, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	108, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	107, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	14,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	15,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	14,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	107, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	205, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	60,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	215, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	68,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	215, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	86,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	87,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	148, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	85,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	73,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	214, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	100, // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	73,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	75,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	78,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	77,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	81,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	78,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	77,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	174, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	90,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	93,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	25,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	52,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	31,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	93,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	98,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	103, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	146, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	111, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	110, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	193, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	23,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	109, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	109, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	109, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	108, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	15,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
 	7,   // 98: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	12,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	21,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	14,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	24,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	17,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	13,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	22,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	25,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	18,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
 	8,   // 104: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
 	0,   // 105: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	14,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	113, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	110, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	114, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	114, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	116, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	207, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	117, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	24,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	123, // 115: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	15,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	114, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	111, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	115, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	115, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	117, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	214, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	118, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	25,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	124, // 115: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
 	9,   // 116: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	121, // 117: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	130, // 118: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	145, // 119: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	136, // 120: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	206, // 121: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	209, // 122: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	209, // 123: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	136, // 124: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	210, // 125: flow.v1.Create.object:type_name -> flow.v1.Object
-	146, // 126: flow.v1.Create.functions:type_name -> flow.v1.Function
-	197, // 127: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	145, // 128: flow.v1.Create.by:type_name -> flow.v1.By
-	147, // 129: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	207, // 130: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	211, // 131: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	212, // 132: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	213, // 133: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	214, // 134: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	210, // 135: flow.v1.Update.object:type_name -> flow.v1.Object
-	146, // 136: flow.v1.Update.functions:type_name -> flow.v1.Function
-	197, // 137: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	145, // 138: flow.v1.Update.by:type_name -> flow.v1.By
-	155, // 139: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	214, // 140: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	145, // 141: flow.v1.Delete.by:type_name -> flow.v1.By
-	215, // 142: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	145, // 143: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	145, // 144: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	145, // 145: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	214, // 146: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	145, // 147: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	173, // 148: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	216, // 149: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	216, // 150: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	155, // 151: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	145, // 152: flow.v1.Rollback.by:type_name -> flow.v1.By
-	159, // 153: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	164, // 154: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	145, // 155: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	162, // 156: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	163, // 157: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	144, // 158: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	148, // 159: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	149, // 160: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	166, // 161: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	210, // 162: flow.v1.Report.workers:type_name -> flow.v1.Object
-	196, // 163: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	217, // 164: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	196, // 165: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	171, // 166: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	218, // 167: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	171, // 168: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 169: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	174, // 170: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	173, // 171: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	178, // 172: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	179, // 173: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	181, // 174: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	182, // 175: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	176, // 176: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	177, // 177: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	83,  // 178: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	201, // 179: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	175, // 180: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 181: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	210, // 182: flow.v1.Changed.object:type_name -> flow.v1.Object
-	180, // 183: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	210, // 184: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 185: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	16,  // 186: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	121, // 187: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	124, // 188: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	16,  // 189: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	12,  // 190: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 191: flow.v1.Start.again:type_name -> flow.v1.Again
-	208, // 192: flow.v1.Start.code:type_name -> flow.v1.Code
-	207, // 193: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	115, // 194: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	188, // 195: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	187, // 196: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	187, // 197: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	73,  // 198: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	16,  // 199: flow.v1.Ended.call:type_name -> flow.v1.Call
-	146, // 200: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	197, // 201: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	216, // 202: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	199, // 203: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	199, // 204: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	200, // 205: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	200, // 206: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	200, // 207: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	208, // [208:208] is the sub-list for method output_type
-	208, // [208:208] is the sub-list for method input_type
-	208, // [208:208] is the sub-list for extension type_name
-	208, // [208:208] is the sub-list for extension extendee
-	0,   // [0:208] is the sub-list for field type_name
+	122, // 117: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	131, // 118: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	146, // 119: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	137, // 120: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	213, // 121: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	216, // 122: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	216, // 123: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	137, // 124: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	217, // 125: flow.v1.Create.object:type_name -> flow.v1.Object
+	147, // 126: flow.v1.Create.functions:type_name -> flow.v1.Function
+	204, // 127: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	146, // 128: flow.v1.Create.by:type_name -> flow.v1.By
+	148, // 129: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	214, // 130: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	218, // 131: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	219, // 132: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	220, // 133: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	221, // 134: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	217, // 135: flow.v1.Update.object:type_name -> flow.v1.Object
+	147, // 136: flow.v1.Update.functions:type_name -> flow.v1.Function
+	204, // 137: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	146, // 138: flow.v1.Update.by:type_name -> flow.v1.By
+	156, // 139: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	221, // 140: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	146, // 141: flow.v1.Delete.by:type_name -> flow.v1.By
+	222, // 142: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	146, // 143: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	146, // 144: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	146, // 145: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	221, // 146: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	192, // 147: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	146, // 148: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	174, // 149: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	223, // 150: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	223, // 151: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	156, // 152: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	146, // 153: flow.v1.Rollback.by:type_name -> flow.v1.By
+	160, // 154: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	165, // 155: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	146, // 156: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	163, // 157: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	164, // 158: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	145, // 159: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	149, // 160: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	150, // 161: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	167, // 162: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	217, // 163: flow.v1.Report.workers:type_name -> flow.v1.Object
+	203, // 164: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	224, // 165: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	203, // 166: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	172, // 167: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	225, // 168: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	172, // 169: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 170: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	175, // 171: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	174, // 172: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	179, // 173: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	180, // 174: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	182, // 175: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	183, // 176: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	177, // 177: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	178, // 178: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	191, // 179: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	84,  // 180: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	208, // 181: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	176, // 182: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 183: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	217, // 184: flow.v1.Changed.object:type_name -> flow.v1.Object
+	181, // 185: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	217, // 186: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 187: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 188: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	122, // 189: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	125, // 190: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 191: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 192: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 193: flow.v1.Start.again:type_name -> flow.v1.Again
+	215, // 194: flow.v1.Start.code:type_name -> flow.v1.Code
+	214, // 195: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	116, // 196: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	195, // 197: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	188, // 198: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	189, // 199: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	193, // 200: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 201: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	190, // 202: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	194, // 203: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	194, // 204: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	74,  // 205: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 206: flow.v1.Ended.call:type_name -> flow.v1.Call
+	147, // 207: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	204, // 208: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	223, // 209: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	206, // 210: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	206, // 211: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	207, // 212: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	207, // 213: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	207, // 214: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	215, // [215:215] is the sub-list for method output_type
+	215, // [215:215] is the sub-list for method input_type
+	215, // [215:215] is the sub-list for extension type_name
+	215, // [215:215] is the sub-list for extension extendee
+	0,   // [0:215] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -19651,6 +20190,7 @@ func file_messages_commands_proto_init() {
 		(*Reply_Call)(nil),
 		(*Reply_Replies)(nil),
 		(*Reply_ChunkPut)(nil),
+		(*Reply_Imported)(nil),
 		(*Reply_Ticked)(nil),
 		(*Reply_Blobs)(nil),
 		(*Reply_State)(nil),
@@ -19660,8 +20200,8 @@ func file_messages_commands_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
-			NumEnums:      12,
-			NumMessages:   195,
+			NumEnums:      13,
+			NumMessages:   201,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

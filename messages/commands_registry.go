@@ -73,6 +73,7 @@ const (
 	CommandSealBlobs           CommandType = 91
 	CommandSetUpload           CommandType = 92
 	CommandLeaseBlobs          CommandType = 93
+	CommandImportActors        CommandType = 94
 	CommandEraseCalls          CommandType = 96
 	CommandEraseActor          CommandType = 97
 	CommandEraseRemains        CommandType = 98
@@ -179,6 +180,7 @@ var commands = [...]description{
 	CommandSealBlobs:           {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetUpload:           {make: func() proto.Message { return new(SetUpload) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandLeaseBlobs:          {make: func() proto.Message { return new(LeaseBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandImportActors:        {make: func() proto.Message { return new(ImportActors) }, group: CommandGroup_PARTITION, brings: true, repeatable: false},
 	CommandEraseCalls:          {make: func() proto.Message { return new(EraseCalls) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandEraseActor:          {make: func() proto.Message { return new(EraseActor) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandEraseRemains:        {make: func() proto.Message { return new(EraseRemains) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -354,6 +356,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandSetUpload, true
 	case *LeaseBlobs:
 		return CommandLeaseBlobs, true
+	case *ImportActors:
+		return CommandImportActors, true
 	case *EraseCalls:
 		return CommandEraseCalls, true
 	case *EraseActor:

@@ -269,6 +269,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Repair
 	//	*QueryRequest_Pins
 	//	*QueryRequest_Code
+	//	*QueryRequest_ActorData
 	//	*QueryRequest_Erasable
 	//	*QueryRequest_Release
 	//	*QueryRequest_Map
@@ -594,6 +595,15 @@ func (x *QueryRequest) GetCode() *CodeQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetActorData() *ActorDataQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_ActorData); ok {
+			return x.ActorData
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetErasable() *ErasableQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Erasable); ok {
@@ -860,6 +870,10 @@ type QueryRequest_Code struct {
 	Code *CodeQuery `protobuf:"bytes,450,opt,name=code,proto3,oneof"` // from LevelStoredCode on
 }
 
+type QueryRequest_ActorData struct {
+	ActorData *ActorDataQuery `protobuf:"bytes,490,opt,name=actor_data,json=actorData,proto3,oneof"` // from LevelImports on
+}
+
 type QueryRequest_Erasable struct {
 	Erasable *ErasableQuery `protobuf:"bytes,470,opt,name=erasable,proto3,oneof"` // from LevelErasure on
 }
@@ -977,6 +991,8 @@ func (*QueryRequest_Repair) isQueryRequest_Query() {}
 func (*QueryRequest_Pins) isQueryRequest_Query() {}
 
 func (*QueryRequest_Code) isQueryRequest_Query() {}
+
+func (*QueryRequest_ActorData) isQueryRequest_Query() {}
 
 func (*QueryRequest_Erasable) isQueryRequest_Query() {}
 
@@ -2667,6 +2683,7 @@ type QueryResponse struct {
 	Repair         *Reply                 `protobuf:"bytes,610,opt,name=repair,proto3" json:"repair,omitempty"`
 	Pins           []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
 	Code           *StoredCode            `protobuf:"bytes,450,opt,name=code,proto3" json:"code,omitempty"`
+	ActorData      *ActorDataPage         `protobuf:"bytes,490,opt,name=actor_data,json=actorData,proto3" json:"actor_data,omitempty"`
 	Erasable       *ErasablePage          `protobuf:"bytes,470,opt,name=erasable,proto3" json:"erasable,omitempty"`
 	Release        *ReleaseProgress       `protobuf:"bytes,471,opt,name=release,proto3" json:"release,omitempty"`
 	Map            *MapPage               `protobuf:"bytes,310,opt,name=map,proto3" json:"map,omitempty"`
@@ -2892,6 +2909,13 @@ func (x *QueryResponse) GetCode() *StoredCode {
 	return nil
 }
 
+func (x *QueryResponse) GetActorData() *ActorDataPage {
+	if x != nil {
+		return x.ActorData
+	}
+	return nil
+}
+
 func (x *QueryResponse) GetErasable() *ErasablePage {
 	if x != nil {
 		return x.Erasable
@@ -3015,6 +3039,7 @@ type ErasableQuery struct {
 	Parents       [][]byte               `protobuf:"bytes,5,rep,name=parents,proto3" json:"parents,omitempty"` // the children of these calls
 	Runs          [][]byte               `protobuf:"bytes,6,rep,name=runs,proto3" json:"runs,omitempty"`       // the calls with these tracking IDs
 	From          []byte                 `protobuf:"bytes,7,opt,name=from,proto3" json:"from,omitempty"`       // the previous page's next
+	All           bool                   `protobuf:"varint,8,opt,name=all,proto3" json:"all,omitempty"`        // all calls and arrivals; from LevelImports on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3098,6 +3123,167 @@ func (x *ErasableQuery) GetFrom() []byte {
 	return nil
 }
 
+func (x *ErasableQuery) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+// ActorDataQuery reads actors with their reminders and maps.
+type ActorDataQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`                        // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`                                // without the processor
+	ActorIds      []string               `protobuf:"bytes,3,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"`          // if empty, all actors; otherwise these in order, including missing ones
+	After         *string                `protobuf:"bytes,4,opt,name=after,proto3,oneof" json:"after,omitempty"`                          // without actor_ids: the last actor of the previous page
+	EntriesFrom   []byte                 `protobuf:"bytes,5,opt,name=entries_from,json=entriesFrom,proto3" json:"entries_from,omitempty"` // continues the maps of actor_ids[0] from the previous page's next_entry
+	States        [][]byte               `protobuf:"bytes,6,rep,name=states,proto3" json:"states,omitempty"`                              // for each of actor_ids, a state whose taken unique attribute to report
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorDataQuery) Reset() {
+	*x = ActorDataQuery{}
+	mi := &file_messages_peer_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorDataQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorDataQuery) ProtoMessage() {}
+
+func (x *ActorDataQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorDataQuery.ProtoReflect.Descriptor instead.
+func (*ActorDataQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ActorDataQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ActorDataQuery) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ActorDataQuery) GetActorIds() []string {
+	if x != nil {
+		return x.ActorIds
+	}
+	return nil
+}
+
+func (x *ActorDataQuery) GetAfter() string {
+	if x != nil && x.After != nil {
+		return *x.After
+	}
+	return ""
+}
+
+func (x *ActorDataQuery) GetEntriesFrom() []byte {
+	if x != nil {
+		return x.EntriesFrom
+	}
+	return nil
+}
+
+func (x *ActorDataQuery) GetStates() [][]byte {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+// ActorDataPage ends at its size limit. If that is within an actor's maps, the actor has more set.
+type ActorDataPage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Actors        []*ActorData           `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
+	NextEntry     []byte                 `protobuf:"bytes,2,opt,name=next_entry,json=nextEntry,proto3" json:"next_entry,omitempty"`
+	Last          bool                   `protobuf:"varint,3,opt,name=last,proto3" json:"last,omitempty"` // no actor follows
+	Now           int64                  `protobuf:"varint,4,opt,name=now,proto3" json:"now,omitempty"`   // the reader's time, in Unix microseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorDataPage) Reset() {
+	*x = ActorDataPage{}
+	mi := &file_messages_peer_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorDataPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorDataPage) ProtoMessage() {}
+
+func (x *ActorDataPage) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorDataPage.ProtoReflect.Descriptor instead.
+func (*ActorDataPage) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ActorDataPage) GetActors() []*ActorData {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ActorDataPage) GetNextEntry() []byte {
+	if x != nil {
+		return x.NextEntry
+	}
+	return nil
+}
+
+func (x *ActorDataPage) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
+func (x *ActorDataPage) GetNow() int64 {
+	if x != nil {
+		return x.Now
+	}
+	return 0
+}
+
 type ErasablePage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Calls         []*Erasable            `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
@@ -3110,7 +3296,7 @@ type ErasablePage struct {
 
 func (x *ErasablePage) Reset() {
 	*x = ErasablePage{}
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3308,7 @@ func (x *ErasablePage) String() string {
 func (*ErasablePage) ProtoMessage() {}
 
 func (x *ErasablePage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3321,7 @@ func (x *ErasablePage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasablePage.ProtoReflect.Descriptor instead.
 func (*ErasablePage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{33}
+	return file_messages_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ErasablePage) GetCalls() []*Erasable {
@@ -3186,7 +3372,7 @@ type Erasable struct {
 
 func (x *Erasable) Reset() {
 	*x = Erasable{}
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3198,7 +3384,7 @@ func (x *Erasable) String() string {
 func (*Erasable) ProtoMessage() {}
 
 func (x *Erasable) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3211,7 +3397,7 @@ func (x *Erasable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasable.ProtoReflect.Descriptor instead.
 func (*Erasable) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{34}
+	return file_messages_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Erasable) GetId() []byte {
@@ -3303,7 +3489,7 @@ type ReleaseProgress struct {
 
 func (x *ReleaseProgress) Reset() {
 	*x = ReleaseProgress{}
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3315,7 +3501,7 @@ func (x *ReleaseProgress) String() string {
 func (*ReleaseProgress) ProtoMessage() {}
 
 func (x *ReleaseProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3328,7 +3514,7 @@ func (x *ReleaseProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseProgress.ProtoReflect.Descriptor instead.
 func (*ReleaseProgress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{35}
+	return file_messages_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReleaseProgress) GetStage() uint32 {
@@ -3368,7 +3554,7 @@ type CallPage struct {
 
 func (x *CallPage) Reset() {
 	*x = CallPage{}
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3566,7 @@ func (x *CallPage) String() string {
 func (*CallPage) ProtoMessage() {}
 
 func (x *CallPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3579,7 @@ func (x *CallPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallPage.ProtoReflect.Descriptor instead.
 func (*CallPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{36}
+	return file_messages_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CallPage) GetCalls() []*Call {
@@ -3473,7 +3659,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3671,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3684,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{37}
+	return file_messages_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Stats) GetTotal() int64 {
@@ -3603,7 +3789,7 @@ type AwaitRequest struct {
 
 func (x *AwaitRequest) Reset() {
 	*x = AwaitRequest{}
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3801,7 @@ func (x *AwaitRequest) String() string {
 func (*AwaitRequest) ProtoMessage() {}
 
 func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3814,7 @@ func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{38}
+	return file_messages_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AwaitRequest) GetGroup() uint32 {
@@ -3654,7 +3840,7 @@ type AwaitResponse struct {
 
 func (x *AwaitResponse) Reset() {
 	*x = AwaitResponse{}
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3666,7 +3852,7 @@ func (x *AwaitResponse) String() string {
 func (*AwaitResponse) ProtoMessage() {}
 
 func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3865,7 @@ func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitResponse.ProtoReflect.Descriptor instead.
 func (*AwaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{39}
+	return file_messages_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AwaitResponse) GetCall() *Call {
@@ -3705,7 +3891,7 @@ type AwaitSomeRequest struct {
 
 func (x *AwaitSomeRequest) Reset() {
 	*x = AwaitSomeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3717,7 +3903,7 @@ func (x *AwaitSomeRequest) String() string {
 func (*AwaitSomeRequest) ProtoMessage() {}
 
 func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3730,7 +3916,7 @@ func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitSomeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{40}
+	return file_messages_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AwaitSomeRequest) GetFirst() []byte {
@@ -3770,7 +3956,7 @@ type AwaitSomeResponse struct {
 
 func (x *AwaitSomeResponse) Reset() {
 	*x = AwaitSomeResponse{}
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3968,7 @@ func (x *AwaitSomeResponse) String() string {
 func (*AwaitSomeResponse) ProtoMessage() {}
 
 func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3981,7 @@ func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeResponse.ProtoReflect.Descriptor instead.
 func (*AwaitSomeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{41}
+	return file_messages_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AwaitSomeResponse) GetCalls() []*Call {
@@ -3820,7 +4006,7 @@ type ActorEnvelope struct {
 
 func (x *ActorEnvelope) Reset() {
 	*x = ActorEnvelope{}
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +4018,7 @@ func (x *ActorEnvelope) String() string {
 func (*ActorEnvelope) ProtoMessage() {}
 
 func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +4031,7 @@ func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorEnvelope.ProtoReflect.Descriptor instead.
 func (*ActorEnvelope) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{42}
+	return file_messages_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ActorEnvelope) GetTarget() string {
@@ -3900,7 +4086,7 @@ type Starts struct {
 
 func (x *Starts) Reset() {
 	*x = Starts{}
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3912,7 +4098,7 @@ func (x *Starts) String() string {
 func (*Starts) ProtoMessage() {}
 
 func (x *Starts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3925,7 +4111,7 @@ func (x *Starts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Starts.ProtoReflect.Descriptor instead.
 func (*Starts) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{43}
+	return file_messages_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Starts) GetStarts() []*Start {
@@ -3951,7 +4137,7 @@ type KeepAlive struct {
 
 func (x *KeepAlive) Reset() {
 	*x = KeepAlive{}
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3963,7 +4149,7 @@ func (x *KeepAlive) String() string {
 func (*KeepAlive) ProtoMessage() {}
 
 func (x *KeepAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +4162,7 @@ func (x *KeepAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAlive.ProtoReflect.Descriptor instead.
 func (*KeepAlive) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{44}
+	return file_messages_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *KeepAlive) GetSession() string {
@@ -4046,7 +4232,7 @@ type KeepAliveAck struct {
 
 func (x *KeepAliveAck) Reset() {
 	*x = KeepAliveAck{}
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4058,7 +4244,7 @@ func (x *KeepAliveAck) String() string {
 func (*KeepAliveAck) ProtoMessage() {}
 
 func (x *KeepAliveAck) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4071,7 +4257,7 @@ func (x *KeepAliveAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAliveAck.ProtoReflect.Descriptor instead.
 func (*KeepAliveAck) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{45}
+	return file_messages_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *KeepAliveAck) GetSession() string {
@@ -4147,7 +4333,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4159,7 +4345,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4172,7 +4358,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{46}
+	return file_messages_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Held) GetCall() []byte {
@@ -4200,7 +4386,7 @@ type SessionUnknown struct {
 
 func (x *SessionUnknown) Reset() {
 	*x = SessionUnknown{}
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4398,7 @@ func (x *SessionUnknown) String() string {
 func (*SessionUnknown) ProtoMessage() {}
 
 func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4411,7 @@ func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionUnknown.ProtoReflect.Descriptor instead.
 func (*SessionUnknown) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{47}
+	return file_messages_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SessionUnknown) GetSession() string {
@@ -4252,7 +4438,7 @@ type Panic struct {
 
 func (x *Panic) Reset() {
 	*x = Panic{}
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4450,7 @@ func (x *Panic) String() string {
 func (*Panic) ProtoMessage() {}
 
 func (x *Panic) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4463,7 @@ func (x *Panic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Panic.ProtoReflect.Descriptor instead.
 func (*Panic) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{48}
+	return file_messages_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Panic) GetReason() string {
@@ -4297,7 +4483,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4309,7 +4495,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4322,7 +4508,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{49}
+	return file_messages_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallRequest) GetEnqueue() *Enqueue {
@@ -4343,7 +4529,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4541,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4554,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{50}
+	return file_messages_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CallResponse) GetCall() *Call {
@@ -4403,7 +4589,7 @@ type ServersRequest struct {
 
 func (x *ServersRequest) Reset() {
 	*x = ServersRequest{}
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4415,7 +4601,7 @@ func (x *ServersRequest) String() string {
 func (*ServersRequest) ProtoMessage() {}
 
 func (x *ServersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4428,7 +4614,7 @@ func (x *ServersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersRequest.ProtoReflect.Descriptor instead.
 func (*ServersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{51}
+	return file_messages_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ServersRequest) GetGroup() uint32 {
@@ -4447,7 +4633,7 @@ type ServersResponse struct {
 
 func (x *ServersResponse) Reset() {
 	*x = ServersResponse{}
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4459,7 +4645,7 @@ func (x *ServersResponse) String() string {
 func (*ServersResponse) ProtoMessage() {}
 
 func (x *ServersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4472,7 +4658,7 @@ func (x *ServersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersResponse.ProtoReflect.Descriptor instead.
 func (*ServersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{52}
+	return file_messages_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ServersResponse) GetServers() []*Server {
@@ -4495,7 +4681,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4507,7 +4693,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4520,7 +4706,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{53}
+	return file_messages_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Server) GetNode() string {
@@ -4564,7 +4750,7 @@ type Gossip struct {
 
 func (x *Gossip) Reset() {
 	*x = Gossip{}
-	mi := &file_messages_peer_proto_msgTypes[54]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4576,7 +4762,7 @@ func (x *Gossip) String() string {
 func (*Gossip) ProtoMessage() {}
 
 func (x *Gossip) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[54]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4589,7 +4775,7 @@ func (x *Gossip) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gossip.ProtoReflect.Descriptor instead.
 func (*Gossip) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{54}
+	return file_messages_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Gossip) GetNode() *NodeInfo {
@@ -4630,7 +4816,7 @@ type PlacementsRequest struct {
 
 func (x *PlacementsRequest) Reset() {
 	*x = PlacementsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[55]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4642,7 +4828,7 @@ func (x *PlacementsRequest) String() string {
 func (*PlacementsRequest) ProtoMessage() {}
 
 func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[55]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4655,7 +4841,7 @@ func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsRequest.ProtoReflect.Descriptor instead.
 func (*PlacementsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{55}
+	return file_messages_peer_proto_rawDescGZIP(), []int{57}
 }
 
 type PlacementsResponse struct {
@@ -4667,7 +4853,7 @@ type PlacementsResponse struct {
 
 func (x *PlacementsResponse) Reset() {
 	*x = PlacementsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[56]
+	mi := &file_messages_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4865,7 @@ func (x *PlacementsResponse) String() string {
 func (*PlacementsResponse) ProtoMessage() {}
 
 func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[56]
+	mi := &file_messages_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4878,7 @@ func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsResponse.ProtoReflect.Descriptor instead.
 func (*PlacementsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{56}
+	return file_messages_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PlacementsResponse) GetPlacements() []*GroupPlacement {
@@ -4712,7 +4898,7 @@ type HostedRequest struct {
 
 func (x *HostedRequest) Reset() {
 	*x = HostedRequest{}
-	mi := &file_messages_peer_proto_msgTypes[57]
+	mi := &file_messages_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4724,7 +4910,7 @@ func (x *HostedRequest) String() string {
 func (*HostedRequest) ProtoMessage() {}
 
 func (x *HostedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[57]
+	mi := &file_messages_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4737,7 +4923,7 @@ func (x *HostedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedRequest.ProtoReflect.Descriptor instead.
 func (*HostedRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{57}
+	return file_messages_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *HostedRequest) GetGroup() uint32 {
@@ -4758,7 +4944,7 @@ type HostedResponse struct {
 
 func (x *HostedResponse) Reset() {
 	*x = HostedResponse{}
-	mi := &file_messages_peer_proto_msgTypes[58]
+	mi := &file_messages_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4770,7 +4956,7 @@ func (x *HostedResponse) String() string {
 func (*HostedResponse) ProtoMessage() {}
 
 func (x *HostedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[58]
+	mi := &file_messages_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4783,7 +4969,7 @@ func (x *HostedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedResponse.ProtoReflect.Descriptor instead.
 func (*HostedResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{58}
+	return file_messages_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *HostedResponse) GetOpen() bool {
@@ -4821,7 +5007,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_messages_peer_proto_msgTypes[59]
+	mi := &file_messages_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4833,7 +5019,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[59]
+	mi := &file_messages_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4846,7 +5032,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{59}
+	return file_messages_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DigestRequest) GetGroup() uint32 {
@@ -4880,7 +5066,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_messages_peer_proto_msgTypes[60]
+	mi := &file_messages_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4892,7 +5078,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[60]
+	mi := &file_messages_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4905,7 +5091,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{60}
+	return file_messages_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DigestResponse) GetKnown() bool {
@@ -4931,7 +5117,7 @@ type ExplainQuery struct {
 
 func (x *ExplainQuery) Reset() {
 	*x = ExplainQuery{}
-	mi := &file_messages_peer_proto_msgTypes[61]
+	mi := &file_messages_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5129,7 @@ func (x *ExplainQuery) String() string {
 func (*ExplainQuery) ProtoMessage() {}
 
 func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[61]
+	mi := &file_messages_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5142,7 @@ func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainQuery.ProtoReflect.Descriptor instead.
 func (*ExplainQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{61}
+	return file_messages_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExplainQuery) GetId() []byte {
@@ -4976,7 +5162,7 @@ type LogsQuery struct {
 
 func (x *LogsQuery) Reset() {
 	*x = LogsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[62]
+	mi := &file_messages_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4988,7 +5174,7 @@ func (x *LogsQuery) String() string {
 func (*LogsQuery) ProtoMessage() {}
 
 func (x *LogsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[62]
+	mi := &file_messages_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5001,7 +5187,7 @@ func (x *LogsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsQuery.ProtoReflect.Descriptor instead.
 func (*LogsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{62}
+	return file_messages_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LogsQuery) GetId() []byte {
@@ -5036,7 +5222,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_messages_peer_proto_msgTypes[63]
+	mi := &file_messages_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5234,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[63]
+	mi := &file_messages_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5247,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{63}
+	return file_messages_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PollRequest) GetGroup() uint32 {
@@ -5135,7 +5321,7 @@ type PollResponse struct {
 
 func (x *PollResponse) Reset() {
 	*x = PollResponse{}
-	mi := &file_messages_peer_proto_msgTypes[64]
+	mi := &file_messages_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5147,7 +5333,7 @@ func (x *PollResponse) String() string {
 func (*PollResponse) ProtoMessage() {}
 
 func (x *PollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[64]
+	mi := &file_messages_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5160,7 +5346,7 @@ func (x *PollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollResponse.ProtoReflect.Descriptor instead.
 func (*PollResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{64}
+	return file_messages_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PollResponse) GetEpoch() uint64 {
@@ -5215,7 +5401,7 @@ type SlotsQuery struct {
 
 func (x *SlotsQuery) Reset() {
 	*x = SlotsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[65]
+	mi := &file_messages_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5413,7 @@ func (x *SlotsQuery) String() string {
 func (*SlotsQuery) ProtoMessage() {}
 
 func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[65]
+	mi := &file_messages_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5426,7 @@ func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotsQuery.ProtoReflect.Descriptor instead.
 func (*SlotsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{65}
+	return file_messages_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SlotsQuery) GetGrace() int64 {
@@ -5262,7 +5448,7 @@ type HistoryQuery struct {
 
 func (x *HistoryQuery) Reset() {
 	*x = HistoryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[66]
+	mi := &file_messages_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5274,7 +5460,7 @@ func (x *HistoryQuery) String() string {
 func (*HistoryQuery) ProtoMessage() {}
 
 func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[66]
+	mi := &file_messages_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5287,7 +5473,7 @@ func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryQuery.ProtoReflect.Descriptor instead.
 func (*HistoryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{66}
+	return file_messages_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *HistoryQuery) GetSocket() string {
@@ -5326,7 +5512,7 @@ type MetricsQuery struct {
 
 func (x *MetricsQuery) Reset() {
 	*x = MetricsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[67]
+	mi := &file_messages_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5524,7 @@ func (x *MetricsQuery) String() string {
 func (*MetricsQuery) ProtoMessage() {}
 
 func (x *MetricsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[67]
+	mi := &file_messages_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5537,7 @@ func (x *MetricsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsQuery.ProtoReflect.Descriptor instead.
 func (*MetricsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{67}
+	return file_messages_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MetricsQuery) GetSockets() []string {
@@ -5407,7 +5593,7 @@ type StoredMetrics struct {
 
 func (x *StoredMetrics) Reset() {
 	*x = StoredMetrics{}
-	mi := &file_messages_peer_proto_msgTypes[68]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5419,7 +5605,7 @@ func (x *StoredMetrics) String() string {
 func (*StoredMetrics) ProtoMessage() {}
 
 func (x *StoredMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[68]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5432,7 +5618,7 @@ func (x *StoredMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMetrics.ProtoReflect.Descriptor instead.
 func (*StoredMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{68}
+	return file_messages_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StoredMetrics) GetSeries() []*StoredSeries {
@@ -5468,7 +5654,7 @@ type StoredSeries struct {
 
 func (x *StoredSeries) Reset() {
 	*x = StoredSeries{}
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5480,7 +5666,7 @@ func (x *StoredSeries) String() string {
 func (*StoredSeries) ProtoMessage() {}
 
 func (x *StoredSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5493,7 +5679,7 @@ func (x *StoredSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSeries.ProtoReflect.Descriptor instead.
 func (*StoredSeries) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{69}
+	return file_messages_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredSeries) GetRows() []byte {
@@ -5535,7 +5721,7 @@ type StoredStep struct {
 
 func (x *StoredStep) Reset() {
 	*x = StoredStep{}
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5547,7 +5733,7 @@ func (x *StoredStep) String() string {
 func (*StoredStep) ProtoMessage() {}
 
 func (x *StoredStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5560,7 +5746,7 @@ func (x *StoredStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredStep.ProtoReflect.Descriptor instead.
 func (*StoredStep) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{70}
+	return file_messages_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredStep) GetName() string {
@@ -5589,7 +5775,7 @@ type BusiestQuery struct {
 
 func (x *BusiestQuery) Reset() {
 	*x = BusiestQuery{}
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5601,7 +5787,7 @@ func (x *BusiestQuery) String() string {
 func (*BusiestQuery) ProtoMessage() {}
 
 func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5614,7 +5800,7 @@ func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusiestQuery.ProtoReflect.Descriptor instead.
 func (*BusiestQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{71}
+	return file_messages_peer_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BusiestQuery) GetSockets() []string {
@@ -5648,7 +5834,7 @@ type RankedSocket struct {
 
 func (x *RankedSocket) Reset() {
 	*x = RankedSocket{}
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5660,7 +5846,7 @@ func (x *RankedSocket) String() string {
 func (*RankedSocket) ProtoMessage() {}
 
 func (x *RankedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5673,7 +5859,7 @@ func (x *RankedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RankedSocket.ProtoReflect.Descriptor instead.
 func (*RankedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{72}
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RankedSocket) GetSocket() string {
@@ -5702,7 +5888,7 @@ type ActivityQuery struct {
 
 func (x *ActivityQuery) Reset() {
 	*x = ActivityQuery{}
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +5900,7 @@ func (x *ActivityQuery) String() string {
 func (*ActivityQuery) ProtoMessage() {}
 
 func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +5913,7 @@ func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityQuery.ProtoReflect.Descriptor instead.
 func (*ActivityQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{73}
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ActivityQuery) GetSockets() []string {
@@ -5771,7 +5957,7 @@ type SocketActivity struct {
 
 func (x *SocketActivity) Reset() {
 	*x = SocketActivity{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +5969,7 @@ func (x *SocketActivity) String() string {
 func (*SocketActivity) ProtoMessage() {}
 
 func (x *SocketActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +5982,7 @@ func (x *SocketActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketActivity.ProtoReflect.Descriptor instead.
 func (*SocketActivity) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SocketActivity) GetSocket() string {
@@ -5888,7 +6074,7 @@ type PrintedQuery struct {
 
 func (x *PrintedQuery) Reset() {
 	*x = PrintedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5900,7 +6086,7 @@ func (x *PrintedQuery) String() string {
 func (*PrintedQuery) ProtoMessage() {}
 
 func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5913,7 +6099,7 @@ func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedQuery.ProtoReflect.Descriptor instead.
 func (*PrintedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PrintedQuery) GetCall() []byte {
@@ -5944,7 +6130,7 @@ type PrintedAnswer struct {
 
 func (x *PrintedAnswer) Reset() {
 	*x = PrintedAnswer{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5956,7 +6142,7 @@ func (x *PrintedAnswer) String() string {
 func (*PrintedAnswer) ProtoMessage() {}
 
 func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5969,7 +6155,7 @@ func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedAnswer.ProtoReflect.Descriptor instead.
 func (*PrintedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PrintedAnswer) GetKnown() bool {
@@ -6028,7 +6214,7 @@ type StagedManifest struct {
 
 func (x *StagedManifest) Reset() {
 	*x = StagedManifest{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6040,7 +6226,7 @@ func (x *StagedManifest) String() string {
 func (*StagedManifest) ProtoMessage() {}
 
 func (x *StagedManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6053,7 +6239,7 @@ func (x *StagedManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedManifest.ProtoReflect.Descriptor instead.
 func (*StagedManifest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StagedManifest) GetRevision() uint64 {
@@ -6102,7 +6288,7 @@ type PreviousCode struct {
 
 func (x *PreviousCode) Reset() {
 	*x = PreviousCode{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6114,7 +6300,7 @@ func (x *PreviousCode) String() string {
 func (*PreviousCode) ProtoMessage() {}
 
 func (x *PreviousCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6127,7 +6313,7 @@ func (x *PreviousCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviousCode.ProtoReflect.Descriptor instead.
 func (*PreviousCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PreviousCode) GetCode() *Code {
@@ -6158,7 +6344,7 @@ type StoredVersions struct {
 
 func (x *StoredVersions) Reset() {
 	*x = StoredVersions{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6170,7 +6356,7 @@ func (x *StoredVersions) String() string {
 func (*StoredVersions) ProtoMessage() {}
 
 func (x *StoredVersions) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6183,7 +6369,7 @@ func (x *StoredVersions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersions.ProtoReflect.Descriptor instead.
 func (*StoredVersions) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StoredVersions) GetVersions() []*StoredVersion {
@@ -6238,7 +6424,7 @@ type StoredVersion struct {
 
 func (x *StoredVersion) Reset() {
 	*x = StoredVersion{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6250,7 +6436,7 @@ func (x *StoredVersion) String() string {
 func (*StoredVersion) ProtoMessage() {}
 
 func (x *StoredVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6263,7 +6449,7 @@ func (x *StoredVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
 func (*StoredVersion) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StoredVersion) GetCode() *Code {
@@ -6346,7 +6532,7 @@ type MapQuery struct {
 
 func (x *MapQuery) Reset() {
 	*x = MapQuery{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6358,7 +6544,7 @@ func (x *MapQuery) String() string {
 func (*MapQuery) ProtoMessage() {}
 
 func (x *MapQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6371,7 +6557,7 @@ func (x *MapQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapQuery.ProtoReflect.Descriptor instead.
 func (*MapQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MapQuery) GetProcessor() string {
@@ -6437,7 +6623,7 @@ type NotificationsQuery struct {
 
 func (x *NotificationsQuery) Reset() {
 	*x = NotificationsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6449,7 +6635,7 @@ func (x *NotificationsQuery) String() string {
 func (*NotificationsQuery) ProtoMessage() {}
 
 func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6462,7 +6648,7 @@ func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
 func (*NotificationsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *NotificationsQuery) GetProcessor() string {
@@ -6519,7 +6705,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6531,7 +6717,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6544,7 +6730,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -6630,7 +6816,7 @@ type CodeQuery struct {
 
 func (x *CodeQuery) Reset() {
 	*x = CodeQuery{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6642,7 +6828,7 @@ func (x *CodeQuery) String() string {
 func (*CodeQuery) ProtoMessage() {}
 
 func (x *CodeQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6655,7 +6841,7 @@ func (x *CodeQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
 func (*CodeQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CodeQuery) GetProcessor() string {
@@ -6698,7 +6884,7 @@ type CodeRequest struct {
 
 func (x *CodeRequest) Reset() {
 	*x = CodeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6710,7 +6896,7 @@ func (x *CodeRequest) String() string {
 func (*CodeRequest) ProtoMessage() {}
 
 func (x *CodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6723,7 +6909,7 @@ func (x *CodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
 func (*CodeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CodeRequest) GetQuery() *CodeQuery {
@@ -6760,7 +6946,7 @@ type StoredCode struct {
 
 func (x *StoredCode) Reset() {
 	*x = StoredCode{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6772,7 +6958,7 @@ func (x *StoredCode) String() string {
 func (*StoredCode) ProtoMessage() {}
 
 func (x *StoredCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6785,7 +6971,7 @@ func (x *StoredCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
 func (*StoredCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StoredCode) GetPackSize() uint64 {
@@ -6827,7 +7013,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6839,7 +7025,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6852,7 +7038,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -6879,7 +7065,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6891,7 +7077,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6904,7 +7090,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -6927,7 +7113,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6939,7 +7125,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6952,7 +7138,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -6995,7 +7181,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7007,7 +7193,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7020,7 +7206,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -7048,7 +7234,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7246,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7259,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -7102,7 +7288,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7114,7 +7300,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7127,7 +7313,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -7168,7 +7354,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7180,7 +7366,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7193,7 +7379,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -7269,7 +7455,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7281,7 +7467,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7294,7 +7480,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -7322,7 +7508,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7334,7 +7520,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7347,7 +7533,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -7393,7 +7579,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7405,7 +7591,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7418,7 +7604,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -7566,7 +7752,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7578,7 +7764,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7591,7 +7777,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -7626,7 +7812,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7638,7 +7824,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7651,7 +7837,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -7685,7 +7871,7 @@ type WorkerProbeRequest struct {
 
 func (x *WorkerProbeRequest) Reset() {
 	*x = WorkerProbeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7697,7 +7883,7 @@ func (x *WorkerProbeRequest) String() string {
 func (*WorkerProbeRequest) ProtoMessage() {}
 
 func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7710,7 +7896,7 @@ func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
 func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *WorkerProbeRequest) GetBoot() uint64 {
@@ -7731,7 +7917,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7743,7 +7929,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7756,7 +7942,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -7792,7 +7978,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7804,7 +7990,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7817,7 +8003,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -7917,7 +8103,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7929,7 +8115,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7942,7 +8128,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -7977,7 +8163,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7989,7 +8175,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8002,7 +8188,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -8030,7 +8216,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8042,7 +8228,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8055,7 +8241,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -8090,7 +8276,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8102,7 +8288,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8115,7 +8301,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -8145,7 +8331,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8157,7 +8343,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8170,7 +8356,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -8211,7 +8397,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8223,7 +8409,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8236,7 +8422,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -8266,7 +8452,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8278,7 +8464,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8291,7 +8477,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -8321,7 +8507,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8333,7 +8519,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8346,7 +8532,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{109}
+	return file_messages_peer_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -8387,7 +8573,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8399,7 +8585,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8412,7 +8598,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{110}
+	return file_messages_peer_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -8445,7 +8631,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xfd\x11\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb8\x12\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -8476,7 +8662,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12.\n" +
 	"\x06repair\x18\xe2\x04 \x01(\v2\x13.flow.v1.RepairCallH\x00R\x06repair\x12(\n" +
 	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12)\n" +
-	"\x04code\x18\xc2\x03 \x01(\v2\x12.flow.v1.CodeQueryH\x00R\x04code\x125\n" +
+	"\x04code\x18\xc2\x03 \x01(\v2\x12.flow.v1.CodeQueryH\x00R\x04code\x129\n" +
+	"\n" +
+	"actor_data\x18\xea\x03 \x01(\v2\x17.flow.v1.ActorDataQueryH\x00R\tactorData\x125\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x16.flow.v1.ErasableQueryH\x00R\berasable\x125\n" +
 	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressH\x00R\arelease\x12&\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x11.flow.v1.MapQueryH\x00R\x03map\x12D\n" +
@@ -8625,7 +8813,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xfe\x0e\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xb6\x0f\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -8651,7 +8839,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12'\n" +
 	"\x06repair\x18\xe2\x04 \x01(\v2\x0e.flow.v1.ReplyR\x06repair\x12 \n" +
 	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x12(\n" +
-	"\x04code\x18\xc2\x03 \x01(\v2\x13.flow.v1.StoredCodeR\x04code\x122\n" +
+	"\x04code\x18\xc2\x03 \x01(\v2\x13.flow.v1.StoredCodeR\x04code\x126\n" +
+	"\n" +
+	"actor_data\x18\xea\x03 \x01(\v2\x16.flow.v1.ActorDataPageR\tactorData\x122\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x15.flow.v1.ErasablePageR\berasable\x123\n" +
 	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressR\arelease\x12#\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x10.flow.v1.MapPageR\x03map\x12B\n" +
@@ -8668,7 +8858,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rserving_since\x18\x85\x02 \x01(\x03R\fservingSince\x12:\n" +
 	"\rworkflow_pins\x18\xf0\x01 \x03(\v2\x14.flow.v1.WorkflowPinR\fworkflowPins\x12+\n" +
 	"\x05lease\x18\x9b\x02 \x01(\v2\x14.flow.v1.LeaseStatusR\x05lease\x12.\n" +
-	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\"\xbc\x01\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\"\xce\x01\n" +
 	"\rErasableQuery\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x18\n" +
 	"\aremains\x18\x02 \x01(\bR\aremains\x12\x10\n" +
@@ -8676,7 +8866,22 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06actors\x18\x04 \x03(\v2\x13.flow.v1.EraseActorR\x06actors\x12\x18\n" +
 	"\aparents\x18\x05 \x03(\fR\aparents\x12\x12\n" +
 	"\x04runs\x18\x06 \x03(\fR\x04runs\x12\x12\n" +
-	"\x04from\x18\a \x01(\fR\x04from\"{\n" +
+	"\x04from\x18\a \x01(\fR\x04from\x12\x10\n" +
+	"\x03all\x18\b \x01(\bR\x03all\"\xc1\x01\n" +
+	"\x0eActorDataQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1b\n" +
+	"\tactor_ids\x18\x03 \x03(\tR\bactorIds\x12\x19\n" +
+	"\x05after\x18\x04 \x01(\tH\x00R\x05after\x88\x01\x01\x12!\n" +
+	"\fentries_from\x18\x05 \x01(\fR\ventriesFrom\x12\x16\n" +
+	"\x06states\x18\x06 \x03(\fR\x06statesB\b\n" +
+	"\x06_after\"\x80\x01\n" +
+	"\rActorDataPage\x12*\n" +
+	"\x06actors\x18\x01 \x03(\v2\x12.flow.v1.ActorDataR\x06actors\x12\x1d\n" +
+	"\n" +
+	"next_entry\x18\x02 \x01(\fR\tnextEntry\x12\x12\n" +
+	"\x04last\x18\x03 \x01(\bR\x04last\x12\x10\n" +
+	"\x03now\x18\x04 \x01(\x03R\x03now\"{\n" +
 	"\fErasablePage\x12'\n" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.ErasableR\x05calls\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12\x16\n" +
@@ -9101,7 +9306,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -9136,282 +9341,288 @@ var file_messages_peer_proto_goTypes = []any{
 	(*DeadPage)(nil),                // 30: flow.v1.DeadPage
 	(*QueryResponse)(nil),           // 31: flow.v1.QueryResponse
 	(*ErasableQuery)(nil),           // 32: flow.v1.ErasableQuery
-	(*ErasablePage)(nil),            // 33: flow.v1.ErasablePage
-	(*Erasable)(nil),                // 34: flow.v1.Erasable
-	(*ReleaseProgress)(nil),         // 35: flow.v1.ReleaseProgress
-	(*CallPage)(nil),                // 36: flow.v1.CallPage
-	(*Stats)(nil),                   // 37: flow.v1.Stats
-	(*AwaitRequest)(nil),            // 38: flow.v1.AwaitRequest
-	(*AwaitResponse)(nil),           // 39: flow.v1.AwaitResponse
-	(*AwaitSomeRequest)(nil),        // 40: flow.v1.AwaitSomeRequest
-	(*AwaitSomeResponse)(nil),       // 41: flow.v1.AwaitSomeResponse
-	(*ActorEnvelope)(nil),           // 42: flow.v1.ActorEnvelope
-	(*Starts)(nil),                  // 43: flow.v1.Starts
-	(*KeepAlive)(nil),               // 44: flow.v1.KeepAlive
-	(*KeepAliveAck)(nil),            // 45: flow.v1.KeepAliveAck
-	(*Held)(nil),                    // 46: flow.v1.Held
-	(*SessionUnknown)(nil),          // 47: flow.v1.SessionUnknown
-	(*Panic)(nil),                   // 48: flow.v1.Panic
-	(*CallRequest)(nil),             // 49: flow.v1.CallRequest
-	(*CallResponse)(nil),            // 50: flow.v1.CallResponse
-	(*ServersRequest)(nil),          // 51: flow.v1.ServersRequest
-	(*ServersResponse)(nil),         // 52: flow.v1.ServersResponse
-	(*Server)(nil),                  // 53: flow.v1.Server
-	(*Gossip)(nil),                  // 54: flow.v1.Gossip
-	(*PlacementsRequest)(nil),       // 55: flow.v1.PlacementsRequest
-	(*PlacementsResponse)(nil),      // 56: flow.v1.PlacementsResponse
-	(*HostedRequest)(nil),           // 57: flow.v1.HostedRequest
-	(*HostedResponse)(nil),          // 58: flow.v1.HostedResponse
-	(*DigestRequest)(nil),           // 59: flow.v1.DigestRequest
-	(*DigestResponse)(nil),          // 60: flow.v1.DigestResponse
-	(*ExplainQuery)(nil),            // 61: flow.v1.ExplainQuery
-	(*LogsQuery)(nil),               // 62: flow.v1.LogsQuery
-	(*PollRequest)(nil),             // 63: flow.v1.PollRequest
-	(*PollResponse)(nil),            // 64: flow.v1.PollResponse
-	(*SlotsQuery)(nil),              // 65: flow.v1.SlotsQuery
-	(*HistoryQuery)(nil),            // 66: flow.v1.HistoryQuery
-	(*MetricsQuery)(nil),            // 67: flow.v1.MetricsQuery
-	(*StoredMetrics)(nil),           // 68: flow.v1.StoredMetrics
-	(*StoredSeries)(nil),            // 69: flow.v1.StoredSeries
-	(*StoredStep)(nil),              // 70: flow.v1.StoredStep
-	(*BusiestQuery)(nil),            // 71: flow.v1.BusiestQuery
-	(*RankedSocket)(nil),            // 72: flow.v1.RankedSocket
-	(*ActivityQuery)(nil),           // 73: flow.v1.ActivityQuery
-	(*SocketActivity)(nil),          // 74: flow.v1.SocketActivity
-	(*PrintedQuery)(nil),            // 75: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),           // 76: flow.v1.PrintedAnswer
-	(*StagedManifest)(nil),          // 77: flow.v1.StagedManifest
-	(*PreviousCode)(nil),            // 78: flow.v1.PreviousCode
-	(*StoredVersions)(nil),          // 79: flow.v1.StoredVersions
-	(*StoredVersion)(nil),           // 80: flow.v1.StoredVersion
-	(*MapQuery)(nil),                // 81: flow.v1.MapQuery
-	(*NotificationsQuery)(nil),      // 82: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 83: flow.v1.ActorsQuery
-	(*CodeQuery)(nil),               // 84: flow.v1.CodeQuery
-	(*CodeRequest)(nil),             // 85: flow.v1.CodeRequest
-	(*StoredCode)(nil),              // 86: flow.v1.StoredCode
-	(*PinsQuery)(nil),               // 87: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 88: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 89: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 90: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 91: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 92: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 93: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 94: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 95: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 96: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 97: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 98: flow.v1.WorkerAssignment
-	(*WorkerProbeRequest)(nil),      // 99: flow.v1.WorkerProbeRequest
-	(*WorkerLeaveRequest)(nil),      // 100: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 101: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 102: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 103: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 104: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 105: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 106: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 107: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 108: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 109: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 110: flow.v1.LeaseStatus
-	nil,                             // 111: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 112: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 113: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 114: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 115: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 116: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 117: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 118: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 119: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 120: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 121: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 122: flow.v1.RepairCall
-	(*GetDemandRequest)(nil),        // 123: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 124: flow.v1.Sight
-	(CallState)(0),                  // 125: flow.v1.CallState
-	(*Progress)(nil),                // 126: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 127: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 128: flow.v1.DeadLetter
-	(*Call)(nil),                    // 129: flow.v1.Call
-	(*Gate)(nil),                    // 130: flow.v1.Gate
-	(*ScheduleState)(nil),           // 131: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 132: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 133: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 134: flow.v1.Replies
-	(*SinkProgress)(nil),            // 135: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 136: flow.v1.SourceReport
-	(*Pressure)(nil),                // 137: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 138: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 139: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 140: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 141: flow.v1.Journal
-	(*MapPage)(nil),                 // 142: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 143: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 144: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 145: flow.v1.BlobRecords
-	(*Recording)(nil),               // 146: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 147: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 148: flow.v1.EraseActor
-	(*Start)(nil),                   // 149: flow.v1.Start
-	(*Enqueue)(nil),                 // 150: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 151: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 152: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 153: flow.v1.Notice
-	(*LogPlace)(nil),                // 154: flow.v1.LogPlace
-	(*Manifest)(nil),                // 155: flow.v1.Manifest
-	(*Code)(nil),                    // 156: flow.v1.Code
-	(*Function)(nil),                // 157: flow.v1.Function
-	(*MapRange)(nil),                // 158: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 159: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 160: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 161: flow.v1.Object
-	(*Repository)(nil),              // 162: flow.v1.Repository
-	(*SetUpload)(nil),               // 163: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 164: flow.v1.BlobRecord
+	(*ActorDataQuery)(nil),          // 33: flow.v1.ActorDataQuery
+	(*ActorDataPage)(nil),           // 34: flow.v1.ActorDataPage
+	(*ErasablePage)(nil),            // 35: flow.v1.ErasablePage
+	(*Erasable)(nil),                // 36: flow.v1.Erasable
+	(*ReleaseProgress)(nil),         // 37: flow.v1.ReleaseProgress
+	(*CallPage)(nil),                // 38: flow.v1.CallPage
+	(*Stats)(nil),                   // 39: flow.v1.Stats
+	(*AwaitRequest)(nil),            // 40: flow.v1.AwaitRequest
+	(*AwaitResponse)(nil),           // 41: flow.v1.AwaitResponse
+	(*AwaitSomeRequest)(nil),        // 42: flow.v1.AwaitSomeRequest
+	(*AwaitSomeResponse)(nil),       // 43: flow.v1.AwaitSomeResponse
+	(*ActorEnvelope)(nil),           // 44: flow.v1.ActorEnvelope
+	(*Starts)(nil),                  // 45: flow.v1.Starts
+	(*KeepAlive)(nil),               // 46: flow.v1.KeepAlive
+	(*KeepAliveAck)(nil),            // 47: flow.v1.KeepAliveAck
+	(*Held)(nil),                    // 48: flow.v1.Held
+	(*SessionUnknown)(nil),          // 49: flow.v1.SessionUnknown
+	(*Panic)(nil),                   // 50: flow.v1.Panic
+	(*CallRequest)(nil),             // 51: flow.v1.CallRequest
+	(*CallResponse)(nil),            // 52: flow.v1.CallResponse
+	(*ServersRequest)(nil),          // 53: flow.v1.ServersRequest
+	(*ServersResponse)(nil),         // 54: flow.v1.ServersResponse
+	(*Server)(nil),                  // 55: flow.v1.Server
+	(*Gossip)(nil),                  // 56: flow.v1.Gossip
+	(*PlacementsRequest)(nil),       // 57: flow.v1.PlacementsRequest
+	(*PlacementsResponse)(nil),      // 58: flow.v1.PlacementsResponse
+	(*HostedRequest)(nil),           // 59: flow.v1.HostedRequest
+	(*HostedResponse)(nil),          // 60: flow.v1.HostedResponse
+	(*DigestRequest)(nil),           // 61: flow.v1.DigestRequest
+	(*DigestResponse)(nil),          // 62: flow.v1.DigestResponse
+	(*ExplainQuery)(nil),            // 63: flow.v1.ExplainQuery
+	(*LogsQuery)(nil),               // 64: flow.v1.LogsQuery
+	(*PollRequest)(nil),             // 65: flow.v1.PollRequest
+	(*PollResponse)(nil),            // 66: flow.v1.PollResponse
+	(*SlotsQuery)(nil),              // 67: flow.v1.SlotsQuery
+	(*HistoryQuery)(nil),            // 68: flow.v1.HistoryQuery
+	(*MetricsQuery)(nil),            // 69: flow.v1.MetricsQuery
+	(*StoredMetrics)(nil),           // 70: flow.v1.StoredMetrics
+	(*StoredSeries)(nil),            // 71: flow.v1.StoredSeries
+	(*StoredStep)(nil),              // 72: flow.v1.StoredStep
+	(*BusiestQuery)(nil),            // 73: flow.v1.BusiestQuery
+	(*RankedSocket)(nil),            // 74: flow.v1.RankedSocket
+	(*ActivityQuery)(nil),           // 75: flow.v1.ActivityQuery
+	(*SocketActivity)(nil),          // 76: flow.v1.SocketActivity
+	(*PrintedQuery)(nil),            // 77: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),           // 78: flow.v1.PrintedAnswer
+	(*StagedManifest)(nil),          // 79: flow.v1.StagedManifest
+	(*PreviousCode)(nil),            // 80: flow.v1.PreviousCode
+	(*StoredVersions)(nil),          // 81: flow.v1.StoredVersions
+	(*StoredVersion)(nil),           // 82: flow.v1.StoredVersion
+	(*MapQuery)(nil),                // 83: flow.v1.MapQuery
+	(*NotificationsQuery)(nil),      // 84: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 85: flow.v1.ActorsQuery
+	(*CodeQuery)(nil),               // 86: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 87: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 88: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 89: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 90: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 91: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 92: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 93: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 94: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 95: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 96: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 97: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 98: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 99: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 100: flow.v1.WorkerAssignment
+	(*WorkerProbeRequest)(nil),      // 101: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 102: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 103: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 104: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 105: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 106: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 107: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 108: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 109: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 110: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 111: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 112: flow.v1.LeaseStatus
+	nil,                             // 113: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 114: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 115: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 116: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 117: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 118: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 119: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 120: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 121: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 122: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 123: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 124: flow.v1.RepairCall
+	(*GetDemandRequest)(nil),        // 125: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 126: flow.v1.Sight
+	(CallState)(0),                  // 127: flow.v1.CallState
+	(*Progress)(nil),                // 128: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 129: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 130: flow.v1.DeadLetter
+	(*Call)(nil),                    // 131: flow.v1.Call
+	(*Gate)(nil),                    // 132: flow.v1.Gate
+	(*ScheduleState)(nil),           // 133: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 134: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 135: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 136: flow.v1.Replies
+	(*SinkProgress)(nil),            // 137: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 138: flow.v1.SourceReport
+	(*Pressure)(nil),                // 139: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 140: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 141: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 142: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 143: flow.v1.Journal
+	(*MapPage)(nil),                 // 144: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 145: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 146: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 147: flow.v1.BlobRecords
+	(*Recording)(nil),               // 148: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 149: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 150: flow.v1.EraseActor
+	(*ActorData)(nil),               // 151: flow.v1.ActorData
+	(*Start)(nil),                   // 152: flow.v1.Start
+	(*Enqueue)(nil),                 // 153: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 154: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 155: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 156: flow.v1.Notice
+	(*LogPlace)(nil),                // 157: flow.v1.LogPlace
+	(*Manifest)(nil),                // 158: flow.v1.Manifest
+	(*Code)(nil),                    // 159: flow.v1.Code
+	(*Function)(nil),                // 160: flow.v1.Function
+	(*MapRange)(nil),                // 161: flow.v1.MapRange
+	(*ActorFilter)(nil),             // 162: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 163: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 164: flow.v1.Object
+	(*Repository)(nil),              // 165: flow.v1.Repository
+	(*SetUpload)(nil),               // 166: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 167: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	114, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	116, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	115, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	117, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
 	26,  // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
 	29,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
-	61,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
-	62,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	116, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	63,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
+	64,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
+	118, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	117, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	118, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	119, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	120, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	119, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	83,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	120, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	121, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	122, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
-	87,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	84,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
-	32,  // 29: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
-	35,  // 30: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	81,  // 31: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	82,  // 32: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	67,  // 33: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	71,  // 34: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	73,  // 35: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 36: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	102, // 37: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	103, // 38: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	90,  // 39: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 40: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	109, // 41: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	88,  // 42: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	123, // 43: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	115, // 44: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	124, // 45: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	111, // 46: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	112, // 47: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	125, // 48: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	126, // 49: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	113, // 50: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 51: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 52: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	127, // 53: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	128, // 54: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	129, // 55: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	36,  // 56: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	37,  // 57: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	130, // 58: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 59: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	131, // 60: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 61: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 62: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	132, // 63: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	133, // 64: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	134, // 65: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	135, // 66: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	136, // 67: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	137, // 68: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 69: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 70: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	138, // 71: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	139, // 72: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	140, // 73: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	141, // 74: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	114, // 75: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	89,  // 76: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	86,  // 77: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	33,  // 78: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	35,  // 79: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	142, // 80: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	143, // 81: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	68,  // 82: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	72,  // 83: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	74,  // 84: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 85: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	144, // 86: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	145, // 87: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	104, // 88: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	146, // 89: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	91,  // 90: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	110, // 91: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	147, // 92: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	148, // 93: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	34,  // 94: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	129, // 95: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	129, // 96: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	129, // 97: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	149, // 98: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	46,  // 99: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	46,  // 100: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	150, // 101: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	129, // 102: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	53,  // 103: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	151, // 104: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	152, // 105: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	153, // 106: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	69,  // 107: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	70,  // 108: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	154, // 109: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	154, // 110: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	126, // 111: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	155, // 112: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	155, // 113: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	156, // 114: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	157, // 115: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	80,  // 116: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	156, // 117: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	158, // 118: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	159, // 119: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	84,  // 120: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	156, // 121: flow.v1.Pin.code:type_name -> flow.v1.Code
-	160, // 122: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	94,  // 123: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	94,  // 124: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	152, // 125: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	161, // 126: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	162, // 127: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	98,  // 128: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	161, // 129: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	97,  // 130: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	161, // 131: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	161, // 132: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	161, // 133: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	163, // 134: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	164, // 135: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 136: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	137, // [137:137] is the sub-list for method output_type
-	137, // [137:137] is the sub-list for method input_type
-	137, // [137:137] is the sub-list for extension type_name
-	137, // [137:137] is the sub-list for extension extendee
-	0,   // [0:137] is the sub-list for field type_name
+	121, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	85,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	122, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	123, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	124, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	89,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	86,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	33,  // 29: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
+	32,  // 30: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
+	37,  // 31: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
+	83,  // 32: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	84,  // 33: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	69,  // 34: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	73,  // 35: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	75,  // 36: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 37: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	104, // 38: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	105, // 39: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	92,  // 40: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 41: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	111, // 42: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	90,  // 43: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	125, // 44: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	117, // 45: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	126, // 46: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	113, // 47: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	114, // 48: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	127, // 49: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	128, // 50: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	115, // 51: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 52: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 53: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	129, // 54: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	130, // 55: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	131, // 56: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	38,  // 57: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	39,  // 58: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	132, // 59: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 60: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	133, // 61: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 62: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 63: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	134, // 64: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	135, // 65: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	136, // 66: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	137, // 67: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	138, // 68: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	139, // 69: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 70: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 71: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	140, // 72: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	141, // 73: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	142, // 74: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	143, // 75: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	116, // 76: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	91,  // 77: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	88,  // 78: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	34,  // 79: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	35,  // 80: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	37,  // 81: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	144, // 82: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	145, // 83: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	70,  // 84: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	74,  // 85: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	76,  // 86: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 87: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	146, // 88: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	147, // 89: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	106, // 90: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	148, // 91: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	93,  // 92: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	112, // 93: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	149, // 94: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	150, // 95: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	151, // 96: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	36,  // 97: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	131, // 98: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	131, // 99: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	131, // 100: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	152, // 101: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	48,  // 102: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	48,  // 103: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	153, // 104: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	131, // 105: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	55,  // 106: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	154, // 107: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	155, // 108: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	156, // 109: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	71,  // 110: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	72,  // 111: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	157, // 112: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	157, // 113: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	128, // 114: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	158, // 115: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	158, // 116: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	159, // 117: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	160, // 118: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	82,  // 119: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	159, // 120: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	161, // 121: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	162, // 122: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	86,  // 123: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	159, // 124: flow.v1.Pin.code:type_name -> flow.v1.Code
+	163, // 125: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	96,  // 126: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	96,  // 127: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	155, // 128: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	164, // 129: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	165, // 130: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	100, // 131: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	164, // 132: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	99,  // 133: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	164, // 134: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	164, // 135: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	164, // 136: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	166, // 137: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	167, // 138: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 139: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	140, // [140:140] is the sub-list for method output_type
+	140, // [140:140] is the sub-list for method input_type
+	140, // [140:140] is the sub-list for extension type_name
+	140, // [140:140] is the sub-list for extension extendee
+	0,   // [0:140] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -9452,6 +9663,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Repair)(nil),
 		(*QueryRequest_Pins)(nil),
 		(*QueryRequest_Code)(nil),
+		(*QueryRequest_ActorData)(nil),
 		(*QueryRequest_Erasable)(nil),
 		(*QueryRequest_Release)(nil),
 		(*QueryRequest_Map)(nil),
@@ -9469,9 +9681,10 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Demand)(nil),
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[59].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[83].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[101].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[33].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[61].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[85].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[103].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -9483,7 +9696,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   114,
+			NumMessages:   116,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

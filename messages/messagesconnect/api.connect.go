@@ -182,6 +182,10 @@ const (
 	OperationsBackupProcedure = "/flow.v1.Operations/Backup"
 	// OperationsBackupKeptProcedure is the fully-qualified name of the Operations's BackupKept RPC.
 	OperationsBackupKeptProcedure = "/flow.v1.Operations/BackupKept"
+	// OperationsExportProcedure is the fully-qualified name of the Operations's Export RPC.
+	OperationsExportProcedure = "/flow.v1.Operations/Export"
+	// OperationsImportProcedure is the fully-qualified name of the Operations's Import RPC.
+	OperationsImportProcedure = "/flow.v1.Operations/Import"
 	// OperationsPauseProcedure is the fully-qualified name of the Operations's Pause RPC.
 	OperationsPauseProcedure = "/flow.v1.Operations/Pause"
 	// OperationsResumeProcedure is the fully-qualified name of the Operations's Resume RPC.
@@ -2030,6 +2034,12 @@ type OperationsClient interface {
 	// Records that a backup has been stored at its destination. GetNetwork reports the latest
 	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
+	// Streams the selected actors and calls, with their blobs. Each partition is read as of one
+	// moment. The export is complete only after the piece with `summary`. Requires feature level 13.
+	Export(context.Context, *connect.Request[messages.ExportDataRequest]) (*connect.ServerStreamForClient[messages.ExportPiece], error)
+	// Creates or replaces actors of one class without running a method. Each actor is written
+	// atomically, and a request can be repeated. Requires feature level 13.
+	Import(context.Context, *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error)
 	// Pauses the whole network. Calls do not run and schedules do not fire until you call Resume. You
 	// can still submit calls, and they wait in their mailboxes.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -2068,6 +2078,18 @@ func NewOperationsClient(httpClient connect.HTTPClient, baseURL string, opts ...
 			connect.WithSchema(operationsMethods.ByName("BackupKept")),
 			connect.WithClientOptions(opts...),
 		),
+		export: connect.NewClient[messages.ExportDataRequest, messages.ExportPiece](
+			httpClient,
+			baseURL+OperationsExportProcedure,
+			connect.WithSchema(operationsMethods.ByName("Export")),
+			connect.WithClientOptions(opts...),
+		),
+		_import: connect.NewClient[messages.ImportRequest, messages.ImportResponse](
+			httpClient,
+			baseURL+OperationsImportProcedure,
+			connect.WithSchema(operationsMethods.ByName("Import")),
+			connect.WithClientOptions(opts...),
+		),
 		pause: connect.NewClient[messages.PauseRequest, messages.ObjectResponse](
 			httpClient,
 			baseURL+OperationsPauseProcedure,
@@ -2094,6 +2116,8 @@ type operationsClient struct {
 	getBlobUsage  *connect.Client[messages.GetBlobUsageRequest, messages.BlobUsage]
 	backup        *connect.Client[messages.BackupRequest, messages.BackupPiece]
 	backupKept    *connect.Client[messages.BackupKeptRequest, messages.ObjectResponse]
+	export        *connect.Client[messages.ExportDataRequest, messages.ExportPiece]
+	_import       *connect.Client[messages.ImportRequest, messages.ImportResponse]
 	pause         *connect.Client[messages.PauseRequest, messages.ObjectResponse]
 	resume        *connect.Client[messages.ResumeRequest, messages.ObjectResponse]
 	finishUpgrade *connect.Client[messages.FinishUpgradeRequest, messages.ObjectResponse]
@@ -2112,6 +2136,16 @@ func (c *operationsClient) Backup(ctx context.Context, req *connect.Request[mess
 // BackupKept calls flow.v1.Operations.BackupKept.
 func (c *operationsClient) BackupKept(ctx context.Context, req *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error) {
 	return c.backupKept.CallUnary(ctx, req)
+}
+
+// Export calls flow.v1.Operations.Export.
+func (c *operationsClient) Export(ctx context.Context, req *connect.Request[messages.ExportDataRequest]) (*connect.ServerStreamForClient[messages.ExportPiece], error) {
+	return c.export.CallServerStream(ctx, req)
+}
+
+// Import calls flow.v1.Operations.Import.
+func (c *operationsClient) Import(ctx context.Context, req *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error) {
+	return c._import.CallUnary(ctx, req)
 }
 
 // Pause calls flow.v1.Operations.Pause.
@@ -2139,6 +2173,12 @@ type OperationsHandler interface {
 	// Records that a backup has been stored at its destination. GetNetwork reports the latest
 	// recorded backup.
 	BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error)
+	// Streams the selected actors and calls, with their blobs. Each partition is read as of one
+	// moment. The export is complete only after the piece with `summary`. Requires feature level 13.
+	Export(context.Context, *connect.Request[messages.ExportDataRequest], *connect.ServerStream[messages.ExportPiece]) error
+	// Creates or replaces actors of one class without running a method. Each actor is written
+	// atomically, and a request can be repeated. Requires feature level 13.
+	Import(context.Context, *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error)
 	// Pauses the whole network. Calls do not run and schedules do not fire until you call Resume. You
 	// can still submit calls, and they wait in their mailboxes.
 	Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error)
@@ -2173,6 +2213,18 @@ func NewOperationsHandler(svc OperationsHandler, opts ...connect.HandlerOption) 
 		connect.WithSchema(operationsMethods.ByName("BackupKept")),
 		connect.WithHandlerOptions(opts...),
 	)
+	operationsExportHandler := connect.NewServerStreamHandler(
+		OperationsExportProcedure,
+		svc.Export,
+		connect.WithSchema(operationsMethods.ByName("Export")),
+		connect.WithHandlerOptions(opts...),
+	)
+	operationsImportHandler := connect.NewUnaryHandler(
+		OperationsImportProcedure,
+		svc.Import,
+		connect.WithSchema(operationsMethods.ByName("Import")),
+		connect.WithHandlerOptions(opts...),
+	)
 	operationsPauseHandler := connect.NewUnaryHandler(
 		OperationsPauseProcedure,
 		svc.Pause,
@@ -2199,6 +2251,10 @@ func NewOperationsHandler(svc OperationsHandler, opts ...connect.HandlerOption) 
 			operationsBackupHandler.ServeHTTP(w, r)
 		case OperationsBackupKeptProcedure:
 			operationsBackupKeptHandler.ServeHTTP(w, r)
+		case OperationsExportProcedure:
+			operationsExportHandler.ServeHTTP(w, r)
+		case OperationsImportProcedure:
+			operationsImportHandler.ServeHTTP(w, r)
 		case OperationsPauseProcedure:
 			operationsPauseHandler.ServeHTTP(w, r)
 		case OperationsResumeProcedure:
@@ -2224,6 +2280,14 @@ func (UnimplementedOperationsHandler) Backup(context.Context, *connect.Request[m
 
 func (UnimplementedOperationsHandler) BackupKept(context.Context, *connect.Request[messages.BackupKeptRequest]) (*connect.Response[messages.ObjectResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Operations.BackupKept is not implemented"))
+}
+
+func (UnimplementedOperationsHandler) Export(context.Context, *connect.Request[messages.ExportDataRequest], *connect.ServerStream[messages.ExportPiece]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Operations.Export is not implemented"))
+}
+
+func (UnimplementedOperationsHandler) Import(context.Context, *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Operations.Import is not implemented"))
 }
 
 func (UnimplementedOperationsHandler) Pause(context.Context, *connect.Request[messages.PauseRequest]) (*connect.Response[messages.ObjectResponse], error) {

@@ -167,6 +167,9 @@ const (
 	NotifyOnFailure   Bug = "notify-on-failure"    // a failed method's notifications are committed
 )
 
+// ImportOverwrites makes an import replace an actor that was written after its time limit.
+const ImportOverwrites Bug = "import-overwrites"
+
 // CommitIgnoresParent makes a stored repository accept a commit whose parent is not the latest commit.
 const CommitIgnoresParent Bug = "commit-ignores-parent"
 

@@ -62,6 +62,8 @@ export interface Methods {
   "Operations/GetBlobUsage": { request: GetBlobUsageRequest; response: BlobUsage };
   "Operations/Backup": { request: BackupRequest; response: BackupPiece };
   "Operations/BackupKept": { request: BackupKeptRequest; response: ObjectResponse };
+  "Operations/Export": { request: ExportDataRequest; response: ExportPiece };
+  "Operations/Import": { request: ImportRequest; response: ImportResponse };
   "Operations/Pause": { request: PauseRequest; response: ObjectResponse };
   "Operations/Resume": { request: ResumeRequest; response: ObjectResponse };
   "Operations/FinishUpgrade": { request: FinishUpgradeRequest; response: ObjectResponse };
@@ -656,6 +658,17 @@ export interface EraseRequest {
   actors?: string[];
   reason?: string;
   dryRun?: boolean;
+  class?: string;
+  where?: ActorFilter;
+}
+
+export interface ActorFilter {
+  attribute?: string;
+  equals?: string;
+  start?: string;
+  stop?: string;
+  excludeStart?: boolean;
+  includeStop?: boolean;
 }
 
 export interface Erasure {
@@ -2001,6 +2014,186 @@ export interface BackupKeptRequest {
   began?: string;
 }
 
+export interface ExportDataRequest {
+  ids?: string[];
+  tag?: string;
+  actors?: string[];
+  class?: string;
+  where?: ActorFilter;
+  all?: boolean;
+}
+
+export interface ExportPiece {
+  actors?: string;
+  calls?: ExportedCall[];
+  blobHash?: string;
+  blobData?: string;
+  summary?: ExportSummary;
+}
+
+export interface ExportedCall {
+  call?: CallInfo;
+  logs?: AttemptLog[];
+  items?: string[];
+  journal?: Journal;
+}
+
+export interface Journal {
+  call?: CallInfo;
+  turns?: Turn[];
+  nextTurn?: number;
+  totalTurns?: number;
+  round?: number;
+  commit?: string;
+  runtime?: string;
+  entries?: number;
+  size?: string;
+  deadline?: string;
+  pending?: TurnInput[];
+  unreadEvents?: number;
+  openChildren?: number;
+  cancelling?: boolean;
+  upgrading?: boolean;
+  upgradeError?: string;
+  rerunOf?: string;
+  again?: string;
+  unread?: TurnInput[];
+  rewinds?: number;
+  lastRewind?: RewindPlan;
+}
+
+export interface Turn {
+  number?: number;
+  time?: string;
+  inputs?: TurnInput[];
+  requests?: Request[];
+  deadline?: string;
+  more?: boolean;
+  shouldContinue?: boolean;
+  line?: string;
+  unreadAnswers?: boolean;
+  nextAnswer?: string;
+  attempt?: number;
+  patches?: string[];
+}
+
+export interface TurnInput {
+  kind?: InputKind;
+  number?: number;
+  time?: string;
+  request?: number;
+  state?: CallState;
+  value?: string;
+  error?: Failure;
+  event?: string;
+  by?: string;
+  reason?: string;
+  ask?: string;
+  order?: string;
+  commit?: string;
+}
+
+export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
+
+export type CallState = "CALL_UNSPECIFIED" | "RECEIVED" | "WAITING" | "QUEUED" | "RUNNING" | "FINISHED" | "FAILED" | "CANCELLED" | "EXPIRED";
+
+export interface Request {
+  kind?: RequestKind;
+  number?: number;
+  target?: string;
+  digest?: string;
+  ordinal?: number;
+  line?: string;
+  awaited?: boolean;
+  of?: number;
+  arguments?: Arguments;
+  priority?: number;
+  delay?: string;
+  notBefore?: string;
+  workflow?: string;
+  tags?: string[];
+  policy?: StepPolicy;
+  event?: string;
+  path?: string;
+  refusal?: string;
+  anyOwner?: boolean;
+  socket?: string;
+  name?: string;
+  partition?: number;
+  rejected?: Failure;
+  call?: string;
+}
+
+export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
+
+export interface RewindPlan {
+  skipped?: boolean;
+  turn?: number;
+  children?: number;
+  openChildren?: number;
+}
+
+export interface ExportSummary {
+  time?: string;
+  network?: string;
+  actors?: string;
+  mapEntries?: string;
+  calls?: string;
+  blobs?: string;
+  lostBlobs?: string[];
+  unmatched?: string[];
+}
+
+export interface ImportRequest {
+  class?: string;
+  actors?: ImportedActor[];
+  replaceUntil?: string;
+  dryRun?: boolean;
+  reminderMethods?: string[];
+  uploads?: string[];
+  importId?: string;
+}
+
+export interface ImportedActor {
+  actorId?: string;
+  state?: string;
+  reminders?: ReminderInfo[];
+  maps?: MapWrites[];
+  more?: boolean;
+  generation?: string;
+  mapsDigest?: string;
+}
+
+export interface ReminderInfo {
+  method?: string;
+  call?: string;
+  due?: string;
+  every?: string;
+}
+
+export interface MapWrites {
+  map?: string;
+  entries?: MapEntry[];
+}
+
+export interface MapEntry {
+  key?: string;
+  value?: string;
+}
+
+export interface ImportResponse {
+  results?: ImportResult[];
+  lastErasure?: string;
+}
+
+export interface ImportResult {
+  outcome?: ImportOutcome;
+  attribute?: string;
+  generation?: string;
+}
+
+export type ImportOutcome = "IMPORT_UNSPECIFIED" | "IMPORT_CREATED" | "IMPORT_REPLACED" | "IMPORT_IDENTICAL" | "IMPORT_DIFFERENT" | "IMPORT_BUSY" | "IMPORT_NOT_UNIQUE" | "IMPORT_STAGED";
+
 export interface PauseRequest {
 }
 
@@ -2367,13 +2560,6 @@ export interface ActorInfo {
   indexValue?: string;
 }
 
-export interface ReminderInfo {
-  method?: string;
-  call?: string;
-  due?: string;
-  every?: string;
-}
-
 export interface MapInfo {
   name?: string;
   entries?: string;
@@ -2397,15 +2583,6 @@ export interface FindActorsRequest {
   state?: boolean;
   reverse?: boolean;
   duplicates?: boolean;
-}
-
-export interface ActorFilter {
-  attribute?: string;
-  equals?: string;
-  start?: string;
-  stop?: string;
-  excludeStart?: boolean;
-  includeStop?: boolean;
 }
 
 export interface PruneIndexesRequest {
@@ -2440,11 +2617,6 @@ export interface MapRange {
 export interface MapPage {
   entries?: MapEntry[];
   more?: boolean;
-}
-
-export interface MapEntry {
-  key?: string;
-  value?: string;
 }
 
 export interface WatchActorRequest {
@@ -2484,101 +2656,6 @@ export interface GetJournalRequest {
   id?: string;
   fromTurn?: number;
   rows?: number;
-}
-
-export interface Journal {
-  call?: CallInfo;
-  turns?: Turn[];
-  nextTurn?: number;
-  totalTurns?: number;
-  round?: number;
-  commit?: string;
-  runtime?: string;
-  entries?: number;
-  size?: string;
-  deadline?: string;
-  pending?: TurnInput[];
-  unreadEvents?: number;
-  openChildren?: number;
-  cancelling?: boolean;
-  upgrading?: boolean;
-  upgradeError?: string;
-  rerunOf?: string;
-  again?: string;
-  unread?: TurnInput[];
-  rewinds?: number;
-  lastRewind?: RewindPlan;
-}
-
-export interface Turn {
-  number?: number;
-  time?: string;
-  inputs?: TurnInput[];
-  requests?: Request[];
-  deadline?: string;
-  more?: boolean;
-  shouldContinue?: boolean;
-  line?: string;
-  unreadAnswers?: boolean;
-  nextAnswer?: string;
-  attempt?: number;
-  patches?: string[];
-}
-
-export interface TurnInput {
-  kind?: InputKind;
-  number?: number;
-  time?: string;
-  request?: number;
-  state?: CallState;
-  value?: string;
-  error?: Failure;
-  event?: string;
-  by?: string;
-  reason?: string;
-  ask?: string;
-  order?: string;
-  commit?: string;
-}
-
-export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
-
-export type CallState = "CALL_UNSPECIFIED" | "RECEIVED" | "WAITING" | "QUEUED" | "RUNNING" | "FINISHED" | "FAILED" | "CANCELLED" | "EXPIRED";
-
-export interface Request {
-  kind?: RequestKind;
-  number?: number;
-  target?: string;
-  digest?: string;
-  ordinal?: number;
-  line?: string;
-  awaited?: boolean;
-  of?: number;
-  arguments?: Arguments;
-  priority?: number;
-  delay?: string;
-  notBefore?: string;
-  workflow?: string;
-  tags?: string[];
-  policy?: StepPolicy;
-  event?: string;
-  path?: string;
-  refusal?: string;
-  anyOwner?: boolean;
-  socket?: string;
-  name?: string;
-  partition?: number;
-  rejected?: Failure;
-  call?: string;
-}
-
-export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
-
-export interface RewindPlan {
-  skipped?: boolean;
-  turn?: number;
-  children?: number;
-  openChildren?: number;
 }
 
 export interface UpgradeRequest {
