@@ -1563,8 +1563,10 @@ type ProcessorDemand struct {
 	Advice string `protobuf:"bytes,501,opt,name=advice,proto3" json:"advice,omitempty"`
 	// Whether the processor has reached the limit of 32,768 slots on all nodes together.
 	SlotsExhausted bool `protobuf:"varint,502,opt,name=slots_exhausted,json=slotsExhausted,proto3" json:"slots_exhausted,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The Celery queues of a processor on external nodes, by name.
+	Queues        []*QueueDemand `protobuf:"bytes,520,rep,name=queues,proto3" json:"queues,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProcessorDemand) Reset() {
@@ -1695,6 +1697,104 @@ func (x *ProcessorDemand) GetSlotsExhausted() bool {
 	return false
 }
 
+func (x *ProcessorDemand) GetQueues() []*QueueDemand {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+// The calls of one Celery queue.
+type QueueDemand struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The queue's name.
+	Queue string `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	// The number of calls that would start if a slot were free.
+	Runnable int64 `protobuf:"varint,2,opt,name=runnable,proto3" json:"runnable,omitempty"`
+	// The number of running calls.
+	Running int64 `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
+	// The number of slots that the queue's calls needed at their peak in the last 60 seconds.
+	Wanted int32 `protobuf:"varint,4,opt,name=wanted,proto3" json:"wanted,omitempty"`
+	// The resources that those slots need.
+	Demand map[string]float64 `protobuf:"bytes,5,rep,name=demand,proto3" json:"demand,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// Whether no ready node runs the queue.
+	NoNode        bool `protobuf:"varint,6,opt,name=no_node,json=noNode,proto3" json:"no_node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueDemand) Reset() {
+	*x = QueueDemand{}
+	mi := &file_messages_api_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueDemand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueDemand) ProtoMessage() {}
+
+func (x *QueueDemand) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueDemand.ProtoReflect.Descriptor instead.
+func (*QueueDemand) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *QueueDemand) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *QueueDemand) GetRunnable() int64 {
+	if x != nil {
+		return x.Runnable
+	}
+	return 0
+}
+
+func (x *QueueDemand) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *QueueDemand) GetWanted() int32 {
+	if x != nil {
+		return x.Wanted
+	}
+	return 0
+}
+
+func (x *QueueDemand) GetDemand() map[string]float64 {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
+func (x *QueueDemand) GetNoNode() bool {
+	if x != nil {
+		return x.NoNode
+	}
+	return false
+}
+
 // The demand and capacity of a scheduler (a pool of nodes). In both maps, the keys are `cpu`,
 // `memory` (in bytes) and the names of resources such as `gpu`.
 type SchedulerDemand struct {
@@ -1714,7 +1814,7 @@ type SchedulerDemand struct {
 
 func (x *SchedulerDemand) Reset() {
 	*x = SchedulerDemand{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1826,7 @@ func (x *SchedulerDemand) String() string {
 func (*SchedulerDemand) ProtoMessage() {}
 
 func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1839,7 @@ func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulerDemand.ProtoReflect.Descriptor instead.
 func (*SchedulerDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SchedulerDemand) GetScheduler() string {
@@ -1793,7 +1893,7 @@ type QueryMetricsRequest struct {
 
 func (x *QueryMetricsRequest) Reset() {
 	*x = QueryMetricsRequest{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1905,7 @@ func (x *QueryMetricsRequest) String() string {
 func (*QueryMetricsRequest) ProtoMessage() {}
 
 func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1918,7 @@ func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMetricsRequest.ProtoReflect.Descriptor instead.
 func (*QueryMetricsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *QueryMetricsRequest) GetSockets() []string {
@@ -1883,7 +1983,7 @@ type MetricsReport struct {
 
 func (x *MetricsReport) Reset() {
 	*x = MetricsReport{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +1995,7 @@ func (x *MetricsReport) String() string {
 func (*MetricsReport) ProtoMessage() {}
 
 func (x *MetricsReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +2008,7 @@ func (x *MetricsReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsReport.ProtoReflect.Descriptor instead.
 func (*MetricsReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MetricsReport) GetSeries() []*MetricSeries {
@@ -1967,7 +2067,7 @@ type MetricSeries struct {
 
 func (x *MetricSeries) Reset() {
 	*x = MetricSeries{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2079,7 @@ func (x *MetricSeries) String() string {
 func (*MetricSeries) ProtoMessage() {}
 
 func (x *MetricSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2092,7 @@ func (x *MetricSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricSeries.ProtoReflect.Descriptor instead.
 func (*MetricSeries) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MetricSeries) GetSocket() string {
@@ -2050,7 +2150,7 @@ type StepMetrics struct {
 
 func (x *StepMetrics) Reset() {
 	*x = StepMetrics{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2062,7 +2162,7 @@ func (x *StepMetrics) String() string {
 func (*StepMetrics) ProtoMessage() {}
 
 func (x *StepMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2075,7 +2175,7 @@ func (x *StepMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepMetrics.ProtoReflect.Descriptor instead.
 func (*StepMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StepMetrics) GetName() string {
@@ -2115,7 +2215,7 @@ type MetricPoint struct {
 
 func (x *MetricPoint) Reset() {
 	*x = MetricPoint{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2227,7 @@ func (x *MetricPoint) String() string {
 func (*MetricPoint) ProtoMessage() {}
 
 func (x *MetricPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2240,7 @@ func (x *MetricPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricPoint.ProtoReflect.Descriptor instead.
 func (*MetricPoint) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MetricPoint) GetAt() int64 {
@@ -2215,7 +2315,7 @@ type Latency struct {
 
 func (x *Latency) Reset() {
 	*x = Latency{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2327,7 @@ func (x *Latency) String() string {
 func (*Latency) ProtoMessage() {}
 
 func (x *Latency) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2340,7 @@ func (x *Latency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Latency.ProtoReflect.Descriptor instead.
 func (*Latency) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Latency) GetCount() int64 {
@@ -2298,7 +2398,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2410,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2423,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetHealthRequest) GetSockets() []string {
@@ -2359,7 +2459,7 @@ type HealthReport struct {
 
 func (x *HealthReport) Reset() {
 	*x = HealthReport{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2371,7 +2471,7 @@ func (x *HealthReport) String() string {
 func (*HealthReport) ProtoMessage() {}
 
 func (x *HealthReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2384,7 +2484,7 @@ func (x *HealthReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthReport.ProtoReflect.Descriptor instead.
 func (*HealthReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HealthReport) GetSockets() []*SocketHealth {
@@ -2444,7 +2544,7 @@ type SocketHealth struct {
 
 func (x *SocketHealth) Reset() {
 	*x = SocketHealth{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2556,7 @@ func (x *SocketHealth) String() string {
 func (*SocketHealth) ProtoMessage() {}
 
 func (x *SocketHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2569,7 @@ func (x *SocketHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketHealth.ProtoReflect.Descriptor instead.
 func (*SocketHealth) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SocketHealth) GetSocket() string {
@@ -2543,7 +2643,7 @@ type SocketWarning struct {
 
 func (x *SocketWarning) Reset() {
 	*x = SocketWarning{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2655,7 @@ func (x *SocketWarning) String() string {
 func (*SocketWarning) ProtoMessage() {}
 
 func (x *SocketWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2668,7 @@ func (x *SocketWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketWarning.ProtoReflect.Descriptor instead.
 func (*SocketWarning) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SocketWarning) GetSocket() string {
@@ -2609,7 +2709,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2721,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2734,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2676,7 +2776,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2788,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +2801,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2753,7 +2853,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2865,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2878,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2890,7 +2990,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3002,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3015,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -2981,7 +3081,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3093,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3106,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -3060,7 +3160,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3072,7 +3172,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3085,7 +3185,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -3136,7 +3236,7 @@ type IndexInfo struct {
 
 func (x *IndexInfo) Reset() {
 	*x = IndexInfo{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3248,7 @@ func (x *IndexInfo) String() string {
 func (*IndexInfo) ProtoMessage() {}
 
 func (x *IndexInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3261,7 @@ func (x *IndexInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexInfo.ProtoReflect.Descriptor instead.
 func (*IndexInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *IndexInfo) GetAttribute() string {
@@ -3227,7 +3327,7 @@ type ActorFilter struct {
 
 func (x *ActorFilter) Reset() {
 	*x = ActorFilter{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3239,7 +3339,7 @@ func (x *ActorFilter) String() string {
 func (*ActorFilter) ProtoMessage() {}
 
 func (x *ActorFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3252,7 +3352,7 @@ func (x *ActorFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorFilter.ProtoReflect.Descriptor instead.
 func (*ActorFilter) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ActorFilter) GetAttribute() string {
@@ -3319,7 +3419,7 @@ type FindActorsRequest struct {
 
 func (x *FindActorsRequest) Reset() {
 	*x = FindActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3431,7 @@ func (x *FindActorsRequest) String() string {
 func (*FindActorsRequest) ProtoMessage() {}
 
 func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3444,7 @@ func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindActorsRequest.ProtoReflect.Descriptor instead.
 func (*FindActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FindActorsRequest) GetClass() string {
@@ -3406,7 +3506,7 @@ type PruneIndexesRequest struct {
 
 func (x *PruneIndexesRequest) Reset() {
 	*x = PruneIndexesRequest{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3518,7 @@ func (x *PruneIndexesRequest) String() string {
 func (*PruneIndexesRequest) ProtoMessage() {}
 
 func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3531,7 @@ func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesRequest.ProtoReflect.Descriptor instead.
 func (*PruneIndexesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PruneIndexesRequest) GetProcessor() string {
@@ -3451,7 +3551,7 @@ type PruneIndexesResponse struct {
 
 func (x *PruneIndexesResponse) Reset() {
 	*x = PruneIndexesResponse{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3563,7 @@ func (x *PruneIndexesResponse) String() string {
 func (*PruneIndexesResponse) ProtoMessage() {}
 
 func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3576,7 @@ func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesResponse.ProtoReflect.Descriptor instead.
 func (*PruneIndexesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PruneIndexesResponse) GetDropped() []string {
@@ -3497,7 +3597,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +3609,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +3622,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -3552,7 +3652,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3564,7 +3664,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3577,7 +3677,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -3617,7 +3717,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3729,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3742,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -3685,7 +3785,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3697,7 +3797,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3710,7 +3810,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -3740,7 +3840,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3752,7 +3852,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3765,7 +3865,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Notification) GetValue() string {
@@ -3810,7 +3910,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3922,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3935,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -3901,7 +4001,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3913,7 +4013,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3926,7 +4026,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -3982,7 +4082,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4094,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4107,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -4110,7 +4210,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4122,7 +4222,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4135,7 +4235,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -4181,7 +4281,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4193,7 +4293,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4206,7 +4306,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -4243,7 +4343,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4355,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4368,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -4314,7 +4414,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4326,7 +4426,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4339,7 +4439,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -4402,7 +4502,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4414,7 +4514,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4427,7 +4527,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -4470,7 +4570,7 @@ type RepairCallsRequest struct {
 
 func (x *RepairCallsRequest) Reset() {
 	*x = RepairCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4482,7 +4582,7 @@ func (x *RepairCallsRequest) String() string {
 func (*RepairCallsRequest) ProtoMessage() {}
 
 func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4495,7 +4595,7 @@ func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
 func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RepairCallsRequest) GetIds() []string {
@@ -4571,7 +4671,7 @@ type RepairCallsResponse struct {
 
 func (x *RepairCallsResponse) Reset() {
 	*x = RepairCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4583,7 +4683,7 @@ func (x *RepairCallsResponse) String() string {
 func (*RepairCallsResponse) ProtoMessage() {}
 
 func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4596,7 +4696,7 @@ func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
 func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
@@ -4658,7 +4758,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4770,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4783,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -4848,7 +4948,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4860,7 +4960,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4873,7 +4973,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -4944,7 +5044,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5056,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5069,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -5101,7 +5201,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5213,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5226,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -5161,7 +5261,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5273,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5186,7 +5286,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -5252,7 +5352,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5264,7 +5364,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5277,7 +5377,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -5322,7 +5422,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5334,7 +5434,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5347,7 +5447,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -5385,7 +5485,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5497,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5510,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -5446,7 +5546,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5458,7 +5558,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5471,7 +5571,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -5537,7 +5637,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5549,7 +5649,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5562,7 +5662,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -5710,7 +5810,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5722,7 +5822,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5735,7 +5835,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -5818,7 +5918,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5830,7 +5930,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5843,7 +5943,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -5961,7 +6061,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5973,7 +6073,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5986,7 +6086,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -6037,7 +6137,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6049,7 +6149,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6062,7 +6162,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -6100,7 +6200,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6212,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6225,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -6159,7 +6259,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6171,7 +6271,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6184,7 +6284,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -6220,7 +6320,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6232,7 +6332,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6245,7 +6345,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SendResult) GetId() string {
@@ -6301,7 +6401,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6313,7 +6413,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6326,7 +6426,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -6358,7 +6458,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6370,7 +6470,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6383,7 +6483,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WaitItem) GetId() string {
@@ -6417,7 +6517,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6429,7 +6529,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6442,7 +6542,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -6466,7 +6566,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6478,7 +6578,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6491,7 +6591,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -6539,7 +6639,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6551,7 +6651,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6564,7 +6664,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -6637,7 +6737,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6649,7 +6749,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6662,7 +6762,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -6705,7 +6805,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6717,7 +6817,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6730,7 +6830,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -6762,7 +6862,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6774,7 +6874,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6787,7 +6887,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -6831,7 +6931,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6843,7 +6943,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6856,7 +6956,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -6916,7 +7016,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +7028,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7041,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Gate) GetSocket() string {
@@ -7019,7 +7119,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7031,7 +7131,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7044,7 +7144,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -7094,7 +7194,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7106,7 +7206,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7119,7 +7219,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -7155,7 +7255,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7267,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7280,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -7228,7 +7328,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7240,7 +7340,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7253,7 +7353,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -7284,7 +7384,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7296,7 +7396,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7309,7 +7409,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -7361,7 +7461,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7373,7 +7473,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7386,7 +7486,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -7429,7 +7529,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7441,7 +7541,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7454,7 +7554,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -7502,7 +7602,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7514,7 +7614,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7527,7 +7627,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -7551,7 +7651,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7563,7 +7663,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7576,7 +7676,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -7611,7 +7711,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7623,7 +7723,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7636,7 +7736,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -7677,7 +7777,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7689,7 +7789,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7702,7 +7802,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -7766,7 +7866,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7778,7 +7878,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7791,7 +7891,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -7819,7 +7919,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7831,7 +7931,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7844,7 +7944,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -7901,7 +8001,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7913,7 +8013,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7926,7 +8026,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -8051,7 +8151,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8063,7 +8163,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8076,7 +8176,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -8100,7 +8200,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8112,7 +8212,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8125,7 +8225,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8288,7 +8388,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8300,7 +8400,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8313,7 +8413,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallInfo) GetId() string {
@@ -8762,7 +8862,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8774,7 +8874,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8787,7 +8887,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -8836,7 +8936,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8848,7 +8948,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8861,7 +8961,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -8899,7 +8999,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8911,7 +9011,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8924,7 +9024,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -8971,7 +9071,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8983,7 +9083,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8996,7 +9096,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -9017,7 +9117,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9029,7 +9129,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9042,7 +9142,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -9075,7 +9175,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9087,7 +9187,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9100,7 +9200,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -9141,7 +9241,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9153,7 +9253,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9166,7 +9266,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -9188,7 +9288,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9200,7 +9300,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9213,7 +9313,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -9244,7 +9344,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9256,7 +9356,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9269,7 +9369,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9303,7 +9403,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9315,7 +9415,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9328,7 +9428,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9355,7 +9455,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9367,7 +9467,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9380,7 +9480,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Redriven) GetId() string {
@@ -9421,7 +9521,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9433,7 +9533,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9446,7 +9546,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -9466,7 +9566,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9478,7 +9578,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9491,7 +9591,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -9562,7 +9662,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9574,7 +9674,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9587,7 +9687,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -9772,7 +9872,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9784,7 +9884,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9797,7 +9897,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Sight) GetOwner() string {
@@ -9856,7 +9956,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9868,7 +9968,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9881,7 +9981,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -9967,7 +10067,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9979,7 +10079,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9992,7 +10092,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -10118,7 +10218,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10130,7 +10230,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10143,7 +10243,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -10195,7 +10295,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10207,7 +10307,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10220,7 +10320,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -10271,7 +10371,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10283,7 +10383,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10296,7 +10396,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -10318,7 +10418,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10330,7 +10430,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10343,7 +10443,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -10369,7 +10469,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10381,7 +10481,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10394,7 +10494,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -10435,7 +10535,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10447,7 +10547,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10460,7 +10560,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -10549,7 +10649,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10561,7 +10661,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10574,7 +10674,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -10621,7 +10721,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10633,7 +10733,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10646,7 +10746,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -10719,7 +10819,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10731,7 +10831,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10744,7 +10844,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -10880,7 +10980,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10892,7 +10992,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10905,7 +11005,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -10989,7 +11089,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11001,7 +11101,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11014,7 +11114,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -11067,7 +11167,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11079,7 +11179,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11092,7 +11192,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -11144,7 +11244,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11156,7 +11256,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11169,7 +11269,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -11222,7 +11322,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11234,7 +11334,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11247,7 +11347,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -11279,7 +11379,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11291,7 +11391,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11304,7 +11404,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -11357,7 +11457,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11369,7 +11469,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11382,7 +11482,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Project) GetFile() string {
@@ -11447,7 +11547,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11459,7 +11559,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11472,7 +11572,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -11530,7 +11630,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11542,7 +11642,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11555,7 +11655,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -11601,7 +11701,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11613,7 +11713,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11626,7 +11726,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -11713,7 +11813,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11725,7 +11825,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11738,7 +11838,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -11774,7 +11874,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11786,7 +11886,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11799,7 +11899,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -11835,7 +11935,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11847,7 +11947,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11860,7 +11960,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -11910,7 +12010,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11922,7 +12022,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11935,7 +12035,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -12001,7 +12101,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12013,7 +12113,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12026,7 +12126,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -12208,7 +12308,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12220,7 +12320,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12233,7 +12333,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12341,7 +12441,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12353,7 +12453,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12366,7 +12466,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -12434,7 +12534,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12446,7 +12546,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12459,7 +12559,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -12609,7 +12709,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12621,7 +12721,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12634,7 +12734,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -12705,7 +12805,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12717,7 +12817,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12730,7 +12830,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -12776,7 +12876,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12788,7 +12888,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12801,7 +12901,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 type NetworkInfo struct {
@@ -12852,7 +12952,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12864,7 +12964,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12877,7 +12977,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -13054,7 +13154,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13066,7 +13166,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13079,7 +13179,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -13128,7 +13228,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13140,7 +13240,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13153,7 +13253,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -13227,7 +13327,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13239,7 +13339,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13252,7 +13352,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -13370,7 +13470,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13382,7 +13482,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13395,7 +13495,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -13450,7 +13550,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13462,7 +13562,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13475,7 +13575,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Explanation) GetId() string {
@@ -13614,7 +13714,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13626,7 +13726,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13639,7 +13739,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -13701,7 +13801,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13713,7 +13813,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13726,7 +13826,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13839,7 +13939,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13851,7 +13951,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13864,7 +13964,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13891,7 +13991,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13903,7 +14003,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13916,7 +14016,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13945,7 +14045,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13957,7 +14057,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13970,7 +14070,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -14016,7 +14116,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14028,7 +14128,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14041,7 +14141,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -14100,7 +14200,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14112,7 +14212,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14125,7 +14225,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -14168,7 +14268,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14180,7 +14280,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14193,7 +14293,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -14253,7 +14353,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14265,7 +14365,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14278,7 +14378,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -14315,7 +14415,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14327,7 +14427,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14340,7 +14440,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -14367,7 +14467,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14379,7 +14479,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14392,7 +14492,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -14430,7 +14530,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14442,7 +14542,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14455,7 +14555,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -14517,7 +14617,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14529,7 +14629,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14542,7 +14642,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -14596,7 +14696,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14608,7 +14708,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14621,7 +14721,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -14673,7 +14773,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14685,7 +14785,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14698,7 +14798,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -14780,7 +14880,7 @@ type ImportRequest struct {
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14792,7 +14892,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14805,7 +14905,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -14879,7 +14979,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14891,7 +14991,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14904,7 +15004,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -14968,7 +15068,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14980,7 +15080,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14993,7 +15093,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -15020,7 +15120,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15032,7 +15132,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15045,7 +15145,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -15063,7 +15163,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15075,7 +15175,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15088,7 +15188,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 type ResumeRequest struct {
@@ -15099,7 +15199,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15111,7 +15211,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15124,7 +15224,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 type FinishUpgradeRequest struct {
@@ -15135,7 +15235,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15147,7 +15247,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15160,7 +15260,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 type LoginRequest struct {
@@ -15183,7 +15283,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15195,7 +15295,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15208,7 +15308,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -15261,7 +15361,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15273,7 +15373,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15286,7 +15386,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -15302,7 +15402,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15314,7 +15414,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15327,7 +15427,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -15357,7 +15457,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15369,7 +15469,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15382,7 +15482,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -15416,7 +15516,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15428,7 +15528,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15441,7 +15541,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Credential) GetToken() string {
@@ -15480,7 +15580,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15492,7 +15592,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15505,7 +15605,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 type Identity struct {
@@ -15532,7 +15632,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15544,7 +15644,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15557,7 +15657,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Identity) GetUser() string {
@@ -15630,7 +15730,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15642,7 +15742,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15655,7 +15755,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -15691,7 +15791,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15703,7 +15803,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15716,7 +15816,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -15763,7 +15863,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15775,7 +15875,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15788,7 +15888,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -15856,7 +15956,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15868,7 +15968,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15881,7 +15981,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -15945,7 +16045,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15957,7 +16057,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15970,7 +16070,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -15998,7 +16098,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16010,7 +16110,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16023,7 +16123,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -16052,7 +16152,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16064,7 +16164,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16077,7 +16177,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -16102,7 +16202,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16114,7 +16214,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16127,7 +16227,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -16152,7 +16252,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16164,7 +16264,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16177,7 +16277,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -16237,7 +16337,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16249,7 +16349,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16262,7 +16362,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -16306,7 +16406,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16318,7 +16418,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16331,7 +16431,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -16368,7 +16468,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16380,7 +16480,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16393,7 +16493,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -16449,7 +16549,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16461,7 +16561,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16474,7 +16574,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -16499,7 +16599,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16511,7 +16611,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16524,7 +16624,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 type RotateResponse struct {
@@ -16539,7 +16639,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16551,7 +16651,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16564,7 +16664,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -16591,7 +16691,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16603,7 +16703,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16616,7 +16716,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -16638,7 +16738,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16650,7 +16750,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16663,7 +16763,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -16692,7 +16792,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16704,7 +16804,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16717,7 +16817,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -16743,7 +16843,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16755,7 +16855,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16768,7 +16868,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -16790,7 +16890,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16802,7 +16902,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16815,7 +16915,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -16842,7 +16942,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16854,7 +16954,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16867,7 +16967,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -16899,7 +16999,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16911,7 +17011,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16924,7 +17024,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -17014,7 +17114,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17026,7 +17126,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17039,7 +17139,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -17182,7 +17282,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17194,7 +17294,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17207,7 +17307,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *StuckCall) GetId() string {
@@ -17244,7 +17344,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17256,7 +17356,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17269,7 +17369,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -17303,7 +17403,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17315,7 +17415,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17328,7 +17428,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -17367,7 +17467,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17379,7 +17479,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17392,7 +17492,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -17414,7 +17514,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17426,7 +17526,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17439,7 +17539,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -17499,7 +17599,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17511,7 +17611,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17524,7 +17624,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -17590,7 +17690,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17602,7 +17702,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17615,7 +17715,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -17652,7 +17752,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17664,7 +17764,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17677,7 +17777,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -17715,7 +17815,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17727,7 +17827,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17740,7 +17840,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -17791,7 +17891,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17803,7 +17903,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17816,7 +17916,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -17894,7 +17994,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17906,7 +18006,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17919,7 +18019,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -17987,7 +18087,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17999,7 +18099,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18012,7 +18112,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -18085,7 +18185,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18097,7 +18197,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18110,7 +18210,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -18146,7 +18246,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18158,7 +18258,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18171,7 +18271,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -18202,7 +18302,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18214,7 +18314,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18227,7 +18327,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -18259,7 +18359,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18271,7 +18371,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18284,7 +18384,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 type DescribeResponse struct {
@@ -18296,7 +18396,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18308,7 +18408,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18321,7 +18421,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -18343,7 +18443,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18355,7 +18455,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18368,7 +18468,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *TableInfo) GetName() string {
@@ -18407,7 +18507,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18419,7 +18519,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18432,7 +18532,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -18473,7 +18573,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18485,7 +18585,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18498,7 +18598,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -18521,7 +18621,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18533,7 +18633,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18546,7 +18646,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -18584,7 +18684,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18596,7 +18696,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18609,7 +18709,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -18655,7 +18755,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18667,7 +18767,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18680,7 +18780,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -18747,7 +18847,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18759,7 +18859,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18772,7 +18872,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 type ListFlowsResponse struct {
@@ -18786,7 +18886,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18798,7 +18898,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18811,7 +18911,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -18846,7 +18946,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18858,7 +18958,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18871,7 +18971,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -18922,7 +19022,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18934,7 +19034,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18947,7 +19047,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -18974,7 +19074,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18986,7 +19086,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18999,7 +19099,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -19019,7 +19119,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19031,7 +19131,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19044,7 +19144,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -19067,7 +19167,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19079,7 +19179,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19092,7 +19192,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Commit) GetHash() string {
@@ -19140,7 +19240,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19152,7 +19252,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19165,7 +19265,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -19206,7 +19306,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19218,7 +19318,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19231,7 +19331,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -19257,7 +19357,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19269,7 +19369,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19282,7 +19382,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -19323,7 +19423,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19335,7 +19435,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19348,7 +19448,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -19366,7 +19466,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19378,7 +19478,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19391,7 +19491,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 type ListRepositoriesResponse struct {
@@ -19404,7 +19504,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19416,7 +19516,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19429,7 +19529,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -19449,7 +19549,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19461,7 +19561,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19474,7 +19574,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -19492,7 +19592,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19504,7 +19604,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19517,7 +19617,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 type ListVersionsRequest struct {
@@ -19531,7 +19631,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19543,7 +19643,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19556,7 +19656,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -19583,7 +19683,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19595,7 +19695,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19608,7 +19708,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -19629,7 +19729,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19641,7 +19741,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19654,7 +19754,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -19685,7 +19785,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19697,7 +19797,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19710,7 +19810,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -19744,7 +19844,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19756,7 +19856,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19769,7 +19869,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -19789,7 +19889,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19801,7 +19901,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19814,7 +19914,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -19841,7 +19941,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19853,7 +19953,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19866,7 +19966,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -19907,7 +20007,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19919,7 +20019,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19932,7 +20032,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -20026,7 +20126,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20038,7 +20138,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20051,7 +20151,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *BlobShare) GetName() string {
@@ -20205,7 +20305,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"processors\x128\n" +
 	"\n" +
 	"schedulers\x18\x02 \x03(\v2\x18.flow.v1.SchedulerDemandR\n" +
-	"schedulers\"\xe5\x03\n" +
+	"schedulers\"\x94\x04\n" +
 	"\x0fProcessorDemand\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1c\n" +
 	"\tscheduler\x18\x02 \x01(\tR\tscheduler\x12\x1a\n" +
@@ -20221,7 +20321,18 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06demand\x18\x90\x03 \x03(\v2$.flow.v1.ProcessorDemand.DemandEntryR\x06demand\x12\x17\n" +
 	"\x06shared\x18\xf4\x03 \x01(\x03R\x06shared\x12\x17\n" +
 	"\x06advice\x18\xf5\x03 \x01(\tR\x06advice\x12(\n" +
-	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\x1a9\n" +
+	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\x12-\n" +
+	"\x06queues\x18\x88\x04 \x03(\v2\x14.flow.v1.QueueDemandR\x06queues\x1a9\n" +
+	"\vDemandEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xff\x01\n" +
+	"\vQueueDemand\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1a\n" +
+	"\brunnable\x18\x02 \x01(\x03R\brunnable\x12\x18\n" +
+	"\arunning\x18\x03 \x01(\x03R\arunning\x12\x16\n" +
+	"\x06wanted\x18\x04 \x01(\x05R\x06wanted\x128\n" +
+	"\x06demand\x18\x05 \x03(\v2 .flow.v1.QueueDemand.DemandEntryR\x06demand\x12\x17\n" +
+	"\ano_node\x18\x06 \x01(\bR\x06noNode\x1a9\n" +
 	"\vDemandEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xc1\x02\n" +
@@ -21869,7 +21980,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 267)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 269)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -21894,714 +22005,718 @@ var file_messages_api_proto_goTypes = []any{
 	(*GetDemandRequest)(nil),            // 20: flow.v1.GetDemandRequest
 	(*DemandReport)(nil),                // 21: flow.v1.DemandReport
 	(*ProcessorDemand)(nil),             // 22: flow.v1.ProcessorDemand
-	(*SchedulerDemand)(nil),             // 23: flow.v1.SchedulerDemand
-	(*QueryMetricsRequest)(nil),         // 24: flow.v1.QueryMetricsRequest
-	(*MetricsReport)(nil),               // 25: flow.v1.MetricsReport
-	(*MetricSeries)(nil),                // 26: flow.v1.MetricSeries
-	(*StepMetrics)(nil),                 // 27: flow.v1.StepMetrics
-	(*MetricPoint)(nil),                 // 28: flow.v1.MetricPoint
-	(*Latency)(nil),                     // 29: flow.v1.Latency
-	(*GetHealthRequest)(nil),            // 30: flow.v1.GetHealthRequest
-	(*HealthReport)(nil),                // 31: flow.v1.HealthReport
-	(*SocketHealth)(nil),                // 32: flow.v1.SocketHealth
-	(*SocketWarning)(nil),               // 33: flow.v1.SocketWarning
-	(*ListMailboxesRequest)(nil),        // 34: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),       // 35: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                     // 36: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),        // 37: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),           // 38: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),          // 39: flow.v1.ListActorsResponse
-	(*IndexInfo)(nil),                   // 40: flow.v1.IndexInfo
-	(*ActorFilter)(nil),                 // 41: flow.v1.ActorFilter
-	(*FindActorsRequest)(nil),           // 42: flow.v1.FindActorsRequest
-	(*PruneIndexesRequest)(nil),         // 43: flow.v1.PruneIndexesRequest
-	(*PruneIndexesResponse)(nil),        // 44: flow.v1.PruneIndexesResponse
-	(*GetActorRequest)(nil),             // 45: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 46: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 47: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 48: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 49: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 50: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 51: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 52: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 53: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 54: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 55: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 56: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 57: flow.v1.RewindResponse
-	(*RepairCallsRequest)(nil),          // 58: flow.v1.RepairCallsRequest
-	(*RepairCallsResponse)(nil),         // 59: flow.v1.RepairCallsResponse
-	(*Journal)(nil),                     // 60: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 61: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 62: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 63: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 64: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 65: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 66: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 67: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 68: flow.v1.Position
-	(*RunRequest)(nil),                  // 69: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 70: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 71: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 72: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 73: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 74: flow.v1.SendItem
-	(*SendResponse)(nil),                // 75: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 76: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 77: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 78: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 79: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 80: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 81: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 82: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 83: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 84: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 85: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 86: flow.v1.Gate
-	(*GateInput)(nil),                   // 87: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 88: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 89: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 90: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 91: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 92: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 93: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 94: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 95: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 96: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 97: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 98: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 99: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 100: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 101: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 102: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 103: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 104: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 105: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 106: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 107: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 108: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 109: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 110: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 111: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 112: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 113: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 114: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 115: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 116: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 117: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 118: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 119: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 120: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 121: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 122: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 123: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 124: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 125: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 126: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 127: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 128: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 129: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 130: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 131: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 132: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 133: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 134: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 135: flow.v1.InspectResponse
-	(*Project)(nil),                     // 136: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 137: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 138: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 139: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 140: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 141: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 142: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 143: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 144: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 145: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 146: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 147: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 148: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 149: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 150: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 151: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 152: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 153: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 154: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 155: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 156: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 157: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 158: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 159: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 160: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 161: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 162: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 163: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 164: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 165: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 166: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 167: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 168: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 169: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 170: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 171: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 172: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 173: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 174: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 175: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 176: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 177: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 178: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 179: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 180: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 181: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 182: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 183: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 184: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 185: flow.v1.Identity
-	(*CanRequest)(nil),                  // 186: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 187: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 188: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 189: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 190: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 191: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 192: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 193: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 194: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 195: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 196: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 197: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 198: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 199: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 200: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 201: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 202: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 203: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 204: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 205: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 206: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 207: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 208: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 209: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 210: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 211: flow.v1.History
-	(*GetRatesRequest)(nil),             // 212: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 213: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 214: flow.v1.Minute
-	(*ExportRequest)(nil),               // 215: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 216: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 217: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 218: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 219: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 220: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 221: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 222: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 223: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 224: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 225: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 226: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 227: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 228: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 229: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 230: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 231: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 232: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 233: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 234: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 235: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 236: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 237: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 238: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 239: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 240: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 241: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 242: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 243: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 244: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 245: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 246: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 247: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 248: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 249: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 250: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 251: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 252: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 253: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 254: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 255: flow.v1.BlobShare
-	nil,                                 // 256: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 257: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 258: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 259: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 260: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 261: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 262: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 263: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 264: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 265: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 266: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 267: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 268: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 269: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 270: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 271: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 272: flow.v1.Turn
-	(*TurnInput)(nil),                   // 273: flow.v1.TurnInput
-	(*Code)(nil),                        // 274: flow.v1.Code
-	(FunctionKind)(0),                   // 275: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 276: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 277: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 278: flow.v1.Arrival
-	(*Failure)(nil),                     // 279: flow.v1.Failure
-	(*Event)(nil),                       // 280: flow.v1.Event
-	(*Arguments)(nil),                   // 281: flow.v1.Arguments
-	(*Awaited)(nil),                     // 282: flow.v1.Awaited
-	(*Progress)(nil),                    // 283: flow.v1.Progress
-	(*Object)(nil),                      // 284: flow.v1.Object
-	(Kind)(0),                           // 285: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 286: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 287: flow.v1.Processor
-	(*Function)(nil),                    // 288: flow.v1.Function
-	(*Point)(nil),                       // 289: flow.v1.Point
-	(*BackupStatus)(nil),                // 290: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 291: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 292: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 293: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 294: flow.v1.ImportResult
-	(*Audited)(nil),                     // 295: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 296: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 297: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 298: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 299: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 300: flow.v1.MapPage
+	(*QueueDemand)(nil),                 // 23: flow.v1.QueueDemand
+	(*SchedulerDemand)(nil),             // 24: flow.v1.SchedulerDemand
+	(*QueryMetricsRequest)(nil),         // 25: flow.v1.QueryMetricsRequest
+	(*MetricsReport)(nil),               // 26: flow.v1.MetricsReport
+	(*MetricSeries)(nil),                // 27: flow.v1.MetricSeries
+	(*StepMetrics)(nil),                 // 28: flow.v1.StepMetrics
+	(*MetricPoint)(nil),                 // 29: flow.v1.MetricPoint
+	(*Latency)(nil),                     // 30: flow.v1.Latency
+	(*GetHealthRequest)(nil),            // 31: flow.v1.GetHealthRequest
+	(*HealthReport)(nil),                // 32: flow.v1.HealthReport
+	(*SocketHealth)(nil),                // 33: flow.v1.SocketHealth
+	(*SocketWarning)(nil),               // 34: flow.v1.SocketWarning
+	(*ListMailboxesRequest)(nil),        // 35: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 36: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 37: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 38: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 39: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 40: flow.v1.ListActorsResponse
+	(*IndexInfo)(nil),                   // 41: flow.v1.IndexInfo
+	(*ActorFilter)(nil),                 // 42: flow.v1.ActorFilter
+	(*FindActorsRequest)(nil),           // 43: flow.v1.FindActorsRequest
+	(*PruneIndexesRequest)(nil),         // 44: flow.v1.PruneIndexesRequest
+	(*PruneIndexesResponse)(nil),        // 45: flow.v1.PruneIndexesResponse
+	(*GetActorRequest)(nil),             // 46: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 47: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 48: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 49: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 50: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 51: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 52: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 53: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 54: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 55: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 56: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 57: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 58: flow.v1.RewindResponse
+	(*RepairCallsRequest)(nil),          // 59: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 60: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 61: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 62: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 63: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 64: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 65: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 66: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 67: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 68: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 69: flow.v1.Position
+	(*RunRequest)(nil),                  // 70: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 71: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 72: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 73: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 74: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 75: flow.v1.SendItem
+	(*SendResponse)(nil),                // 76: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 77: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 78: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 79: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 80: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 81: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 82: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 83: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 84: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 85: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 86: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 87: flow.v1.Gate
+	(*GateInput)(nil),                   // 88: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 89: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 90: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 91: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 92: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 93: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 94: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 95: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 96: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 97: flow.v1.RetryCallsRequest
+	(*EraseRequest)(nil),                // 98: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 99: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 100: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 101: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 102: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 103: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 104: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 105: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 106: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 107: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 108: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 109: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 110: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 111: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 112: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 113: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 114: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 115: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 116: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 117: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 118: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 119: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 120: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 121: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 122: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 123: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 124: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 125: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 126: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 127: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 128: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 129: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 130: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 131: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 132: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 133: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 134: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 135: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 136: flow.v1.InspectResponse
+	(*Project)(nil),                     // 137: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 138: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 139: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 140: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 141: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 142: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 143: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 144: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 145: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 146: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 147: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 148: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 149: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 150: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 151: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 152: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 153: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 154: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 155: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 156: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 157: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 158: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 159: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 160: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 161: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 162: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 163: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 164: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 165: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 166: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 167: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 168: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 169: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 170: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 171: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 172: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 173: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 174: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 175: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 176: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 177: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 178: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 179: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 180: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 181: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 182: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 183: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 184: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 185: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 186: flow.v1.Identity
+	(*CanRequest)(nil),                  // 187: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 188: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 189: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 190: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 191: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 192: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 193: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 194: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 195: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 196: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 197: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 198: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 199: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 200: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 201: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 202: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 203: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 204: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 205: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 206: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 207: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 208: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 209: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 210: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 211: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 212: flow.v1.History
+	(*GetRatesRequest)(nil),             // 213: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 214: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 215: flow.v1.Minute
+	(*ExportRequest)(nil),               // 216: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 217: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 218: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 219: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 220: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 221: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 222: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 223: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 224: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 225: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 226: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 227: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 228: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 229: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 230: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 231: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 232: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 233: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 234: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 235: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 236: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 237: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 238: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 239: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 240: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 241: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 242: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 243: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 244: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 245: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 246: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 247: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 248: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 249: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 250: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 251: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 252: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 253: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 254: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 255: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 256: flow.v1.BlobShare
+	nil,                                 // 257: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 258: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 259: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 260: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 261: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 262: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 263: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 264: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 265: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 266: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 267: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 268: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 269: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 270: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 271: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 272: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 273: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 274: flow.v1.Turn
+	(*TurnInput)(nil),                   // 275: flow.v1.TurnInput
+	(*Code)(nil),                        // 276: flow.v1.Code
+	(FunctionKind)(0),                   // 277: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 278: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 279: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 280: flow.v1.Arrival
+	(*Failure)(nil),                     // 281: flow.v1.Failure
+	(*Event)(nil),                       // 282: flow.v1.Event
+	(*Arguments)(nil),                   // 283: flow.v1.Arguments
+	(*Awaited)(nil),                     // 284: flow.v1.Awaited
+	(*Progress)(nil),                    // 285: flow.v1.Progress
+	(*Object)(nil),                      // 286: flow.v1.Object
+	(Kind)(0),                           // 287: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 288: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 289: flow.v1.Processor
+	(*Function)(nil),                    // 290: flow.v1.Function
+	(*Point)(nil),                       // 291: flow.v1.Point
+	(*BackupStatus)(nil),                // 292: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 293: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 294: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 295: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 296: flow.v1.ImportResult
+	(*Audited)(nil),                     // 297: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 298: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 299: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 300: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 301: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 302: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	256, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	257, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	258, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	103, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	257, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	258, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	259, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	104, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	259, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	260, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	68,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	69,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
-	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	260, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	261, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	262, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
-	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	28,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	28,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	27,  // 17: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
-	28,  // 18: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
-	29,  // 19: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	29,  // 20: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	32,  // 21: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	33,  // 22: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
-	36,  // 23: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	52,  // 24: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	40,  // 25: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
-	41,  // 26: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	268, // 27: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	49,  // 28: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	36,  // 29: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	53,  // 30: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	269, // 31: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	270, // 32: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	60,  // 33: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	271, // 34: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	103, // 35: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	272, // 36: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	273, // 37: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	273, // 38: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	270, // 39: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	103, // 40: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	274, // 41: flow.v1.Recording.code:type_name -> flow.v1.Code
-	272, // 42: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	272, // 43: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	274, // 44: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	65,  // 45: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	275, // 46: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	263, // 47: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	276, // 48: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	68,  // 49: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	276, // 50: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	68,  // 51: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	74,  // 52: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	69,  // 53: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	71,  // 54: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	76,  // 55: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	277, // 56: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	68,  // 57: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	78,  // 58: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	80,  // 59: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	103, // 60: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	277, // 61: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	83,  // 62: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	68,  // 63: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	69,  // 64: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	84,  // 65: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	103, // 66: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	277, // 67: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	85,  // 68: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	87,  // 69: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	278, // 70: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	103, // 71: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	68,  // 72: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	95,  // 73: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	277, // 74: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	41,  // 75: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	100, // 76: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 77: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	102, // 78: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	277, // 79: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	279, // 80: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	280, // 81: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	281, // 82: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	68,  // 83: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	282, // 84: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	283, // 85: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	275, // 86: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	276, // 87: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	106, // 88: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	103, // 89: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	264, // 90: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	111, // 91: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	277, // 92: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	114, // 93: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	277, // 94: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	68,  // 95: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	118, // 96: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	103, // 97: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	68,  // 98: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	121, // 99: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	69,  // 100: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	103, // 101: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	103, // 102: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	284, // 103: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	285, // 104: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	284, // 105: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	285, // 106: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	285, // 107: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	68,  // 108: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	284, // 109: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	68,  // 110: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	284, // 111: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	284, // 112: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	86,  // 113: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	286, // 114: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	130, // 115: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	285, // 116: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	68,  // 117: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	284, // 118: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	68,  // 119: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	287, // 120: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	288, // 121: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	136, // 122: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	144, // 123: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	265, // 124: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	147, // 125: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	149, // 126: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	148, // 127: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	156, // 128: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	87,  // 129: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	289, // 130: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	284, // 131: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	154, // 132: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	290, // 133: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	291, // 134: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	152, // 135: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	153, // 136: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	292, // 137: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	103, // 138: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	161, // 139: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	162, // 140: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	165, // 141: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	165, // 142: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	103, // 143: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	162, // 144: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	68,  // 145: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	41,  // 146: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	170, // 147: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	171, // 148: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	103, // 149: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	161, // 150: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	60,  // 151: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	173, // 152: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	53,  // 153: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	293, // 154: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	294, // 155: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	195, // 156: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	196, // 157: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	196, // 158: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	285, // 159: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	295, // 160: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	207, // 161: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	208, // 162: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	266, // 163: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	209, // 164: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	214, // 165: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	228, // 166: flow.v1.History.rates:type_name -> flow.v1.Rates
-	217, // 167: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	68,  // 168: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	285, // 169: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	217, // 170: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	220, // 171: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	68,  // 172: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	285, // 173: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	221, // 174: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	226, // 175: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	227, // 176: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	267, // 177: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	231, // 178: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	234, // 179: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	296, // 180: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	238, // 181: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	297, // 182: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	298, // 183: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	299, // 184: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	250, // 185: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	252, // 186: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	289, // 187: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	255, // 188: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	255, // 189: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	255, // 190: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	69,  // 191: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	69,  // 192: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	71,  // 193: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	73,  // 194: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	77,  // 195: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	81,  // 196: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	84,  // 197: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	88,  // 198: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	89,  // 199: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	91,  // 200: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	117, // 201: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	120, // 202: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	123, // 203: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	92,  // 204: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	93,  // 205: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	96,  // 206: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	104, // 207: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	229, // 208: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	107, // 209: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	108, // 210: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	109, // 211: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	112, // 212: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	115, // 213: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	97,  // 214: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	98,  // 215: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	155, // 216: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	157, // 217: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	159, // 218: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	163, // 219: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 220: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	125, // 221: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	126, // 222: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	127, // 223: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	128, // 224: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	131, // 225: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	128, // 226: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	133, // 227: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	134, // 228: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	137, // 229: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	139, // 230: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	140, // 231: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	141, // 232: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	142, // 233: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	145, // 234: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	150, // 235: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	205, // 236: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	210, // 237: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	212, // 238: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	232, // 239: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	235, // 240: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	236, // 241: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	247, // 242: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	239, // 243: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	241, // 244: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	243, // 245: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	245, // 246: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	249, // 247: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	253, // 248: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	166, // 249: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	175, // 250: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	168, // 251: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	172, // 252: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	176, // 253: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	177, // 254: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	178, // 255: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	179, // 256: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	180, // 257: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	182, // 258: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	184, // 259: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	186, // 260: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	188, // 261: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	189, // 262: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	191, // 263: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	201, // 264: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	203, // 265: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	197, // 266: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	199, // 267: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	193, // 268: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 269: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 270: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 271: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 272: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 273: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 274: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 275: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 276: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	69,  // 277: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 278: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 279: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 280: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	34,  // 281: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	37,  // 282: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	38,  // 283: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	42,  // 284: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	43,  // 285: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	45,  // 286: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	46,  // 287: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	47,  // 288: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	50,  // 289: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	51,  // 290: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	54,  // 291: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	55,  // 292: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	56,  // 293: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	58,  // 294: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	61,  // 295: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	63,  // 296: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	66,  // 297: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 298: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 299: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 300: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 301: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	222, // 302: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	224, // 303: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	215, // 304: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	218, // 305: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	218, // 306: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	103, // 307: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	70,  // 308: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	72,  // 309: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	75,  // 310: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	79,  // 311: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	82,  // 312: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	85,  // 313: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	103, // 314: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	90,  // 315: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	103, // 316: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	119, // 317: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	122, // 318: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	124, // 319: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	103, // 320: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	94,  // 321: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	101, // 322: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	105, // 323: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	230, // 324: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	106, // 325: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	106, // 326: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	110, // 327: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	113, // 328: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	116, // 329: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	100, // 330: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	99,  // 331: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	156, // 332: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	158, // 333: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	160, // 334: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	164, // 335: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 336: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	129, // 337: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	129, // 338: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	129, // 339: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	129, // 340: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	132, // 341: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	129, // 342: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	129, // 343: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	135, // 344: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	138, // 345: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	144, // 346: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 347: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 348: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	143, // 349: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	146, // 350: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	151, // 351: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	206, // 352: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	211, // 353: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	213, // 354: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	233, // 355: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	129, // 356: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	237, // 357: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	248, // 358: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	240, // 359: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	242, // 360: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	244, // 361: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	246, // 362: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	144, // 363: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	254, // 364: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	167, // 365: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	129, // 366: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	169, // 367: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	174, // 368: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	129, // 369: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	129, // 370: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	129, // 371: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	183, // 372: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	181, // 373: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	183, // 374: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	185, // 375: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	187, // 376: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	183, // 377: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	190, // 378: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	192, // 379: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	202, // 380: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	204, // 381: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	198, // 382: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	200, // 383: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	194, // 384: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	70,  // 385: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	103, // 386: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	103, // 387: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	103, // 388: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	70,  // 389: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 390: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 391: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 392: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 393: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 394: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 395: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 396: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	35,  // 397: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	36,  // 398: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	39,  // 399: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	39,  // 400: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	44,  // 401: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	52,  // 402: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	300, // 403: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	48,  // 404: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	52,  // 405: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	52,  // 406: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	60,  // 407: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	60,  // 408: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	57,  // 409: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	59,  // 410: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	62,  // 411: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	64,  // 412: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	67,  // 413: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 414: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 415: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	31,  // 416: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 417: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	223, // 418: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	225, // 419: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	216, // 420: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	219, // 421: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	219, // 422: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	307, // [307:423] is the sub-list for method output_type
-	191, // [191:307] is the sub-list for method input_type
-	191, // [191:191] is the sub-list for extension type_name
-	191, // [191:191] is the sub-list for extension extendee
-	0,   // [0:191] is the sub-list for field type_name
+	24,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
+	261, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	23,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
+	262, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	263, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	264, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	27,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
+	29,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	29,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	28,  // 19: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
+	29,  // 20: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
+	30,  // 21: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	30,  // 22: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	33,  // 23: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	34,  // 24: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
+	37,  // 25: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	53,  // 26: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	41,  // 27: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	42,  // 28: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	270, // 29: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	50,  // 30: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	37,  // 31: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	54,  // 32: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	271, // 33: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	272, // 34: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	61,  // 35: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	273, // 36: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	104, // 37: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	274, // 38: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	275, // 39: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	275, // 40: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	272, // 41: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	104, // 42: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	276, // 43: flow.v1.Recording.code:type_name -> flow.v1.Code
+	274, // 44: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	274, // 45: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	276, // 46: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	66,  // 47: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	277, // 48: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	265, // 49: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	278, // 50: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	69,  // 51: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	278, // 52: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	69,  // 53: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	75,  // 54: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	70,  // 55: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	72,  // 56: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	77,  // 57: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	279, // 58: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	69,  // 59: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	79,  // 60: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	81,  // 61: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	104, // 62: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	279, // 63: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	84,  // 64: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	69,  // 65: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	70,  // 66: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	85,  // 67: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	104, // 68: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	279, // 69: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	86,  // 70: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	88,  // 71: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	280, // 72: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	104, // 73: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	69,  // 74: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	96,  // 75: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	279, // 76: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	42,  // 77: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	101, // 78: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 79: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	103, // 80: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	279, // 81: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	281, // 82: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	282, // 83: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	283, // 84: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	69,  // 85: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	284, // 86: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	285, // 87: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	277, // 88: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	278, // 89: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	107, // 90: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	104, // 91: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	266, // 92: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	112, // 93: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	279, // 94: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	115, // 95: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	279, // 96: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	69,  // 97: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	119, // 98: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	104, // 99: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	69,  // 100: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	122, // 101: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	70,  // 102: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	104, // 103: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	104, // 104: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	286, // 105: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	287, // 106: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	286, // 107: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	287, // 108: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	287, // 109: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	69,  // 110: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	286, // 111: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	69,  // 112: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	286, // 113: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	286, // 114: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	87,  // 115: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	288, // 116: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	131, // 117: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	287, // 118: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	69,  // 119: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	286, // 120: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	69,  // 121: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	289, // 122: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	290, // 123: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	137, // 124: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	145, // 125: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	267, // 126: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	148, // 127: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	150, // 128: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	149, // 129: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	157, // 130: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	88,  // 131: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	291, // 132: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	286, // 133: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	155, // 134: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	292, // 135: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	293, // 136: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	153, // 137: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	154, // 138: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	294, // 139: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	104, // 140: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	162, // 141: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	163, // 142: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	166, // 143: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	166, // 144: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	104, // 145: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	163, // 146: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	69,  // 147: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	42,  // 148: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	171, // 149: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	172, // 150: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	104, // 151: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	162, // 152: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	61,  // 153: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	174, // 154: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	54,  // 155: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	295, // 156: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	296, // 157: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	196, // 158: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	197, // 159: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	197, // 160: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	287, // 161: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	297, // 162: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	208, // 163: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	209, // 164: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	268, // 165: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	210, // 166: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	215, // 167: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	229, // 168: flow.v1.History.rates:type_name -> flow.v1.Rates
+	218, // 169: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	69,  // 170: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	287, // 171: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	218, // 172: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	221, // 173: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	69,  // 174: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	287, // 175: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	222, // 176: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	227, // 177: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	228, // 178: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	269, // 179: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	232, // 180: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	235, // 181: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	298, // 182: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	239, // 183: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	299, // 184: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	300, // 185: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	301, // 186: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	251, // 187: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	253, // 188: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	291, // 189: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	256, // 190: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	256, // 191: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	256, // 192: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	70,  // 193: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	70,  // 194: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	72,  // 195: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	74,  // 196: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	78,  // 197: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	82,  // 198: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	85,  // 199: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	89,  // 200: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	90,  // 201: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	92,  // 202: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	118, // 203: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	121, // 204: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	124, // 205: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	93,  // 206: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	94,  // 207: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	97,  // 208: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	105, // 209: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	230, // 210: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	108, // 211: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	109, // 212: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	110, // 213: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	113, // 214: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	116, // 215: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	98,  // 216: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	99,  // 217: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	156, // 218: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	158, // 219: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	160, // 220: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	164, // 221: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 222: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	126, // 223: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	127, // 224: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	128, // 225: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	129, // 226: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	132, // 227: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	129, // 228: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	134, // 229: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	135, // 230: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	138, // 231: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	140, // 232: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	141, // 233: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	142, // 234: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	143, // 235: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	146, // 236: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	151, // 237: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	206, // 238: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	211, // 239: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	213, // 240: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	233, // 241: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	236, // 242: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	237, // 243: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	248, // 244: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	240, // 245: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	242, // 246: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	244, // 247: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	246, // 248: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	250, // 249: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	254, // 250: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	167, // 251: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	176, // 252: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	169, // 253: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	173, // 254: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	177, // 255: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	178, // 256: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	179, // 257: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	180, // 258: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	181, // 259: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	183, // 260: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	185, // 261: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	187, // 262: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	189, // 263: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	190, // 264: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	192, // 265: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	202, // 266: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	204, // 267: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	198, // 268: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	200, // 269: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	194, // 270: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 271: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 272: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 273: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 274: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 275: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 276: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 277: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 278: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	70,  // 279: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 280: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 281: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 282: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	35,  // 283: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	38,  // 284: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	39,  // 285: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	43,  // 286: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	44,  // 287: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	46,  // 288: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	47,  // 289: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	48,  // 290: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	51,  // 291: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	52,  // 292: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	55,  // 293: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	56,  // 294: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	57,  // 295: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	59,  // 296: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	62,  // 297: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	64,  // 298: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	67,  // 299: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	25,  // 300: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	25,  // 301: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	31,  // 302: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 303: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	223, // 304: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	225, // 305: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	216, // 306: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	219, // 307: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	219, // 308: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	104, // 309: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	71,  // 310: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	73,  // 311: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	76,  // 312: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	80,  // 313: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	83,  // 314: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	86,  // 315: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	104, // 316: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	91,  // 317: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	104, // 318: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	120, // 319: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	123, // 320: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	125, // 321: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	104, // 322: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	95,  // 323: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	102, // 324: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	106, // 325: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	231, // 326: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	107, // 327: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	107, // 328: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	111, // 329: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	114, // 330: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	117, // 331: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	101, // 332: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	100, // 333: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	157, // 334: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	159, // 335: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	161, // 336: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	165, // 337: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 338: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	130, // 339: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	130, // 340: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	130, // 341: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	130, // 342: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	133, // 343: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	130, // 344: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	130, // 345: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	136, // 346: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	139, // 347: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	145, // 348: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	145, // 349: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	145, // 350: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	144, // 351: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	147, // 352: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	152, // 353: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	207, // 354: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	212, // 355: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	214, // 356: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	234, // 357: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	130, // 358: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	238, // 359: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	249, // 360: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	241, // 361: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	243, // 362: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	245, // 363: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	247, // 364: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	145, // 365: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	255, // 366: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	168, // 367: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	130, // 368: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	170, // 369: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	175, // 370: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	130, // 371: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	130, // 372: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	130, // 373: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	184, // 374: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	182, // 375: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	184, // 376: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	186, // 377: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	188, // 378: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	184, // 379: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	191, // 380: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	193, // 381: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	203, // 382: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	205, // 383: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	199, // 384: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	201, // 385: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	195, // 386: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	71,  // 387: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	104, // 388: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	104, // 389: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	104, // 390: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	71,  // 391: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 392: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 393: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 394: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 395: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 396: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 397: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 398: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	36,  // 399: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	37,  // 400: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	40,  // 401: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	40,  // 402: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	45,  // 403: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	53,  // 404: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	302, // 405: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	49,  // 406: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	53,  // 407: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	53,  // 408: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	61,  // 409: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	61,  // 410: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	58,  // 411: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	60,  // 412: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	63,  // 413: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	65,  // 414: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	68,  // 415: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	26,  // 416: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	26,  // 417: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	32,  // 418: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 419: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	224, // 420: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	226, // 421: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	217, // 422: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	220, // 423: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	220, // 424: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	309, // [309:425] is the sub-list for method output_type
+	193, // [193:309] is the sub-list for method input_type
+	193, // [193:193] is the sub-list for extension type_name
+	193, // [193:193] is the sub-list for extension extendee
+	0,   // [0:193] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -22614,24 +22729,24 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[33].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[36].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[37].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[68].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[80].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[102].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[125].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[146].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[212].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[51].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[69].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[81].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[103].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[126].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[139].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[147].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[213].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   267,
+			NumMessages:   269,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

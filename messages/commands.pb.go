@@ -6184,7 +6184,8 @@ type ConfigureProcessor struct {
 	Missing     []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
 	// Limits the running calls of all slots, while concurrency counts only the slots that are not wide. If
 	// it is 0, the limit is concurrency, and if it is -1, there is none. From LevelConcurrency on.
-	CallLimit     int32 `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
+	CallLimit     int32         `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
+	Routing       *QueueRouting `protobuf:"bytes,520,opt,name=routing,proto3" json:"routing,omitempty"` // of a Celery app on external nodes; from LevelNodeQueues on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6366,6 +6367,176 @@ func (x *ConfigureProcessor) GetCallLimit() int32 {
 	return 0
 }
 
+func (x *ConfigureProcessor) GetRouting() *QueueRouting {
+	if x != nil {
+		return x.Routing
+	}
+	return nil
+}
+
+// QueueRouting says which nodes run the calls of each Celery queue. Nodes with the same queues form a
+// group. The slots of a node that is not listed get no calls.
+type QueueRouting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Prefix        string                 `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`         // of the processor's sockets
+	Queues        []*QueueRoute          `protobuf:"bytes,2,rep,name=queues,proto3" json:"queues,omitempty"`         // sorted by name
+	Beat          *QueueRoute            `protobuf:"bytes,3,opt,name=beat,proto3" json:"beat,omitempty"`             // for CeleryBeatFunction
+	Nodes         []string               `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`           // IDs, sorted
+	Groups        []uint32               `protobuf:"varint,5,rep,packed,name=groups,proto3" json:"groups,omitempty"` // the group of each node
+	Uniform       bool                   `protobuf:"varint,6,opt,name=uniform,proto3" json:"uniform,omitempty"`      // every node runs every queue, so any slot will do
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueRouting) Reset() {
+	*x = QueueRouting{}
+	mi := &file_messages_commands_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueRouting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueRouting) ProtoMessage() {}
+
+func (x *QueueRouting) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
+func (*QueueRouting) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *QueueRouting) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *QueueRouting) GetQueues() []*QueueRoute {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *QueueRouting) GetBeat() *QueueRoute {
+	if x != nil {
+		return x.Beat
+	}
+	return nil
+}
+
+func (x *QueueRouting) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *QueueRouting) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *QueueRouting) GetUniform() bool {
+	if x != nil {
+		return x.Uniform
+	}
+	return false
+}
+
+// QueueRoute is the part of QueueRouting for one queue.
+type QueueRoute struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`       // it runs the calls that are not pinned; empty: they wait
+	Groups        []uint32               `protobuf:"varint,3,rep,packed,name=groups,proto3" json:"groups,omitempty"` // that run the queue, sorted
+	Versions      []string               `protobuf:"bytes,4,rep,name=versions,proto3" json:"versions,omitempty"`     // that have a node in those groups, sorted
+	Missing       []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`       // the functions that version lacks if it is not current, sorted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueRoute) Reset() {
+	*x = QueueRoute{}
+	mi := &file_messages_commands_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueRoute) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueRoute) ProtoMessage() {}
+
+func (x *QueueRoute) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
+func (*QueueRoute) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *QueueRoute) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *QueueRoute) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *QueueRoute) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *QueueRoute) GetVersions() []string {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *QueueRoute) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
 // CanaryRoute selects the calls that run a processor's new commit before it is promoted.
 type CanaryRoute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6379,7 +6550,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6391,7 +6562,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6404,7 +6575,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -6448,7 +6619,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6460,7 +6631,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6473,7 +6644,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -6513,7 +6684,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6696,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6709,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -6594,7 +6765,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +6777,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +6790,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -6676,7 +6847,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6688,7 +6859,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6701,7 +6872,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -6933,13 +7104,14 @@ type Schedule struct {
 	TellsTime     bool                   `protobuf:"varint,7,opt,name=tells_time,json=tellsTime,proto3" json:"tells_time,omitempty"` // without data, the function gets the nominal time
 	On            bool                   `protobuf:"varint,8,opt,name=on,proto3" json:"on,omitempty"`                                // false: it is paused
 	Owner         string                 `protobuf:"bytes,9,opt,name=owner,proto3" json:"owner,omitempty"`                           // of its calls
+	Suspended     bool                   `protobuf:"varint,520,opt,name=suspended,proto3" json:"suspended,omitempty"`                // its ticks are missed, because no node can run them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6951,7 +7123,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6964,7 +7136,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Schedule) GetCron() string {
@@ -7030,26 +7202,34 @@ func (x *Schedule) GetOwner() string {
 	return ""
 }
 
+func (x *Schedule) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
 // ScheduleState is how a schedule stands.
 type ScheduleState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // id
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`     // the socket's
 	Schedule      *Schedule              `protobuf:"bytes,3,opt,name=schedule,proto3" json:"schedule,omitempty"`
-	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`     // microseconds, from the log: when it was turned on, or its times changed
-	Last          int64                  `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`       // nominal time of the last tick, microseconds; 0: none
-	Fired         int64                  `protobuf:"varint,6,opt,name=fired,proto3" json:"fired,omitempty"`     // nominal time of the last tick that made a call; 0: none
-	Calls         uint64                 `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`     // how many ticks have made one
-	Skipped       uint64                 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"` // how many have made none
-	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`    // why the last one has made none
-	Leaps         []*Leap                `protobuf:"bytes,10,rep,name=leaps,proto3" json:"leaps,omitempty"`     // those that last lies behind, in order
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`       // microseconds, from the log: when it was turned on, or its times changed
+	Last          int64                  `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`         // nominal time of the last tick, microseconds; 0: none
+	Fired         int64                  `protobuf:"varint,6,opt,name=fired,proto3" json:"fired,omitempty"`       // nominal time of the last tick that made a call; 0: none
+	Calls         uint64                 `protobuf:"varint,7,opt,name=calls,proto3" json:"calls,omitempty"`       // how many ticks have made one
+	Skipped       uint64                 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"`   // how many have made none
+	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`      // why the last one has made none
+	Leaps         []*Leap                `protobuf:"bytes,10,rep,name=leaps,proto3" json:"leaps,omitempty"`       // those that last lies behind, in order
+	Resumed       int64                  `protobuf:"varint,520,opt,name=resumed,proto3" json:"resumed,omitempty"` // when its suspension last ended; earlier ticks were missed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7061,7 +7241,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7074,7 +7254,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -7147,6 +7327,13 @@ func (x *ScheduleState) GetLeaps() []*Leap {
 	return nil
 }
 
+func (x *ScheduleState) GetResumed() int64 {
+	if x != nil {
+		return x.Resumed
+	}
+	return 0
+}
+
 // Leap is a stretch of time of which a schedule has taken no tick, though it took later ones: a clock
 // leapt over it, or nobody led. If a clock shows that time again, its ticks are taken.
 type Leap struct {
@@ -7160,7 +7347,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7172,7 +7359,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7185,7 +7372,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -7227,7 +7414,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7239,7 +7426,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7252,7 +7439,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -7338,7 +7525,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7350,7 +7537,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7363,7 +7550,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -7504,7 +7691,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7516,7 +7703,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7529,7 +7716,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -7573,7 +7760,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7772,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7785,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -7705,7 +7892,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7717,7 +7904,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7730,7 +7917,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -7771,7 +7958,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7783,7 +7970,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7796,7 +7983,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -7870,7 +8057,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7882,7 +8069,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7895,7 +8082,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -7954,7 +8141,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7966,7 +8153,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7979,7 +8166,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -8030,7 +8217,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8042,7 +8229,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8055,7 +8242,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -8101,7 +8288,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8113,7 +8300,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8126,7 +8313,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -8181,7 +8368,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8193,7 +8380,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8206,7 +8393,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -8282,7 +8469,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8294,7 +8481,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8307,7 +8494,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -8378,7 +8565,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8390,7 +8577,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8403,7 +8590,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -8432,7 +8619,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8444,7 +8631,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8457,7 +8644,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -8490,7 +8677,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8502,7 +8689,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8515,7 +8702,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -8577,7 +8764,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8589,7 +8776,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8602,7 +8789,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -8631,7 +8818,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8643,7 +8830,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8656,7 +8843,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Ingest) GetSource() string {
@@ -8733,7 +8920,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8745,7 +8932,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8758,7 +8945,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -8834,7 +9021,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8846,7 +9033,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8859,7 +9046,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -8879,7 +9066,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8891,7 +9078,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8904,7 +9091,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -8923,7 +9110,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8935,7 +9122,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8948,7 +9135,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -8974,7 +9161,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8986,7 +9173,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8999,7 +9186,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -9048,7 +9235,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9060,7 +9247,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9073,7 +9260,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -9101,7 +9288,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9113,7 +9300,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9126,7 +9313,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -9163,7 +9350,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9175,7 +9362,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9188,7 +9375,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -9277,7 +9464,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9289,7 +9476,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9302,7 +9489,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -9366,7 +9553,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9378,7 +9565,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9391,7 +9578,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -9471,7 +9658,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9483,7 +9670,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9496,7 +9683,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -9546,7 +9733,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9558,7 +9745,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9571,7 +9758,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -9599,7 +9786,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9611,7 +9798,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9624,7 +9811,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -9653,7 +9840,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9665,7 +9852,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9678,7 +9865,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -9730,7 +9917,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9742,7 +9929,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9755,7 +9942,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Changes) GetBase() string {
@@ -9931,7 +10118,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9943,7 +10130,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9956,7 +10143,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -9990,7 +10177,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10002,7 +10189,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10015,7 +10202,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -10038,7 +10225,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10050,7 +10237,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10063,7 +10250,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -10156,7 +10343,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10168,7 +10355,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10181,7 +10368,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -10365,7 +10552,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10377,7 +10564,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10390,7 +10577,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -10432,7 +10619,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10444,7 +10631,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10457,7 +10644,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -10547,7 +10734,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10559,7 +10746,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10572,7 +10759,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -10701,7 +10888,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10713,7 +10900,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10726,7 +10913,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -10833,7 +11020,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10845,7 +11032,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10858,7 +11045,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -10952,7 +11139,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10964,7 +11151,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10977,7 +11164,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -11029,7 +11216,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11041,7 +11228,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11054,7 +11241,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -11102,7 +11289,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11114,7 +11301,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11127,7 +11314,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -11151,7 +11338,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11163,7 +11350,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11176,7 +11363,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -11230,7 +11417,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11242,7 +11429,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11255,7 +11442,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -11318,7 +11505,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11330,7 +11517,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11343,7 +11530,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -11394,7 +11581,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11406,7 +11593,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11419,7 +11606,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -11503,7 +11690,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11515,7 +11702,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11528,7 +11715,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -11567,7 +11754,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11579,7 +11766,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11592,7 +11779,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -11656,7 +11843,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11668,7 +11855,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11681,7 +11868,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -11710,7 +11897,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11722,7 +11909,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11735,7 +11922,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -11757,7 +11944,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11769,7 +11956,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11782,7 +11969,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -11816,7 +12003,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11828,7 +12015,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11841,7 +12028,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -11867,7 +12054,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11879,7 +12066,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11892,7 +12079,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -11956,7 +12143,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11968,7 +12155,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11981,7 +12168,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -12015,7 +12202,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12027,7 +12214,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12040,7 +12227,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -12061,7 +12248,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12073,7 +12260,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12086,7 +12273,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -12114,7 +12301,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12126,7 +12313,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12139,7 +12326,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -12167,7 +12354,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12179,7 +12366,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12192,7 +12379,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -12222,7 +12409,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12234,7 +12421,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12247,7 +12434,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -12318,7 +12505,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12330,7 +12517,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12343,7 +12530,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -12574,7 +12761,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12586,7 +12773,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12599,7 +12786,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -12628,7 +12815,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12640,7 +12827,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12653,7 +12840,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -12689,7 +12876,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12701,7 +12888,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12714,7 +12901,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -12752,7 +12939,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12764,7 +12951,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12777,7 +12964,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -12818,7 +13005,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12830,7 +13017,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12843,7 +13030,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -12863,7 +13050,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12875,7 +13062,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12888,7 +13075,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -12907,7 +13094,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12919,7 +13106,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12932,7 +13119,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -12948,7 +13135,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12960,7 +13147,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12973,7 +13160,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13019,7 +13206,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13031,7 +13218,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13044,7 +13231,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *By) GetUser() string {
@@ -13122,7 +13309,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13134,7 +13321,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13147,7 +13334,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Function) GetName() string {
@@ -13255,7 +13442,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13267,7 +13454,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13280,7 +13467,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Parameter) GetName() string {
@@ -13341,7 +13528,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13353,7 +13540,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13366,7 +13553,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Update) GetKind() Kind {
@@ -13474,7 +13661,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13486,7 +13673,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13499,7 +13686,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -13550,7 +13737,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13562,7 +13749,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13575,7 +13762,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -13610,7 +13797,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13622,7 +13809,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13635,7 +13822,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -13669,7 +13856,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13681,7 +13868,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13694,7 +13881,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -13762,7 +13949,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13774,7 +13961,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13787,7 +13974,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -13846,7 +14033,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13858,7 +14045,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13871,7 +14058,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -13913,7 +14100,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13925,7 +14112,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13938,7 +14125,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -13968,7 +14155,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13980,7 +14167,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13993,7 +14180,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14036,7 +14223,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14048,7 +14235,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14061,7 +14248,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14095,7 +14282,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14107,7 +14294,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14120,7 +14307,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14141,7 +14328,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14153,7 +14340,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14166,7 +14353,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14203,7 +14390,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14215,7 +14402,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14228,7 +14415,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -14263,7 +14450,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14275,7 +14462,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14288,7 +14475,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -14317,7 +14504,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14329,7 +14516,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14342,7 +14529,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -14370,7 +14557,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14382,7 +14569,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14395,7 +14582,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Point) GetX() int32 {
@@ -14427,7 +14614,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14439,7 +14626,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14452,7 +14639,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -14533,7 +14720,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14545,7 +14732,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14558,7 +14745,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Report) GetNode() string {
@@ -14624,7 +14811,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14636,7 +14823,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14649,7 +14836,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -14757,7 +14944,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14769,7 +14956,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14782,7 +14969,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -14831,7 +15018,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14843,7 +15030,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14856,7 +15043,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -14877,7 +15064,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14889,7 +15076,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14902,7 +15089,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -14922,7 +15109,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14934,7 +15121,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14947,7 +15134,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -14971,7 +15158,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14983,7 +15170,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14996,7 +15183,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Replica) GetNode() string {
@@ -15047,7 +15234,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15059,7 +15246,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15072,7 +15259,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15129,7 +15316,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15141,7 +15328,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15154,7 +15341,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15238,7 +15425,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15250,7 +15437,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15263,7 +15450,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Location) GetPath() string {
@@ -15317,7 +15504,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15329,7 +15516,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15342,7 +15529,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -15523,7 +15710,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15535,7 +15722,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15548,7 +15735,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -15568,7 +15755,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15580,7 +15767,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15593,7 +15780,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -15616,7 +15803,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15628,7 +15815,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15641,7 +15828,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -15691,7 +15878,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15703,7 +15890,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15716,7 +15903,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -15758,7 +15945,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15770,7 +15957,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15783,7 +15970,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -15811,7 +15998,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15823,7 +16010,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15836,7 +16023,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Completed) GetStale() bool {
@@ -15872,7 +16059,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15884,7 +16071,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15897,7 +16084,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -15945,7 +16132,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15957,7 +16144,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15970,7 +16157,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16068,7 +16255,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16080,7 +16267,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16093,7 +16280,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Start) GetSession() string {
@@ -16369,7 +16556,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16381,7 +16568,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16394,7 +16581,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Abort) GetSession() string {
@@ -16445,7 +16632,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16457,7 +16644,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16470,7 +16657,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -16518,7 +16705,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16530,7 +16717,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16543,7 +16730,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -16613,7 +16800,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16625,7 +16812,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16638,7 +16825,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -16676,7 +16863,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16688,7 +16875,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16701,7 +16888,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -16734,7 +16921,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16746,7 +16933,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16759,7 +16946,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -16780,7 +16967,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16792,7 +16979,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16805,7 +16992,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -16833,7 +17020,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16845,7 +17032,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16858,7 +17045,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -16888,7 +17075,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16900,7 +17087,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16913,7 +17100,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -16945,7 +17132,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16957,7 +17144,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16970,7 +17157,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17017,7 +17204,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17029,7 +17216,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17042,7 +17229,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17107,7 +17294,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17119,7 +17306,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17132,7 +17319,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17159,7 +17346,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17171,7 +17358,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17184,7 +17371,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17204,7 +17391,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17216,7 +17403,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17229,7 +17416,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17249,7 +17436,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17261,7 +17448,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17274,7 +17461,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17293,7 +17480,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17305,7 +17492,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17318,7 +17505,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17331,7 +17518,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17343,7 +17530,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17356,7 +17543,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -17375,14 +17562,17 @@ type Manifest struct {
 	// The revision that the worker ran. See Processor.AppRevision in Go.
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	// A hash of the functions and sockets.
-	Digest        string `protobuf:"bytes,5,opt,name=digest,proto3" json:"digest,omitempty"`
+	Digest string `protobuf:"bytes,5,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The functions and sockets that an external node with `-Q` can run, but does not declare. The digest
+	// does not cover them.
+	Undeclared    *Manifest `protobuf:"bytes,520,opt,name=undeclared,proto3" json:"undeclared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17394,7 +17584,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17407,7 +17597,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -17445,6 +17635,13 @@ func (x *Manifest) GetDigest() string {
 	return ""
 }
 
+func (x *Manifest) GetUndeclared() *Manifest {
+	if x != nil {
+		return x.Undeclared
+	}
+	return nil
+}
+
 // A socket that an app declares.
 type AppSocket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -17458,7 +17655,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17470,7 +17667,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17483,7 +17680,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *AppSocket) GetName() string {
@@ -17517,7 +17714,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17529,7 +17726,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17542,7 +17739,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -17586,7 +17783,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17598,7 +17795,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17611,7 +17808,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -17660,7 +17857,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17672,7 +17869,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17685,7 +17882,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -17762,7 +17959,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17774,7 +17971,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17787,7 +17984,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -17816,7 +18013,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17828,7 +18025,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17841,7 +18038,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -17861,7 +18058,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17873,7 +18070,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17886,7 +18083,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -17909,7 +18106,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17921,7 +18118,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17934,7 +18131,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -17977,7 +18174,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17989,7 +18186,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18002,7 +18199,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18554,7 +18751,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\x86\x05\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xb8\x05\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -18581,7 +18778,22 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bversions\x18\x90\x03 \x03(\tR\bversions\x12\x19\n" +
 	"\amissing\x18\x91\x03 \x03(\tR\amissing\x12\x1e\n" +
 	"\n" +
-	"call_limit\x18\xf4\x03 \x01(\x05R\tcallLimit:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
+	"call_limit\x18\xf4\x03 \x01(\x05R\tcallLimit\x120\n" +
+	"\arouting\x18\x88\x04 \x01(\v2\x15.flow.v1.QueueRoutingR\arouting:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"\xc4\x01\n" +
+	"\fQueueRouting\x12\x16\n" +
+	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12+\n" +
+	"\x06queues\x18\x02 \x03(\v2\x13.flow.v1.QueueRouteR\x06queues\x12'\n" +
+	"\x04beat\x18\x03 \x01(\v2\x13.flow.v1.QueueRouteR\x04beat\x12\x14\n" +
+	"\x05nodes\x18\x04 \x03(\tR\x05nodes\x12\x16\n" +
+	"\x06groups\x18\x05 \x03(\rR\x06groups\x12\x18\n" +
+	"\auniform\x18\x06 \x01(\bR\auniform\"\x88\x01\n" +
+	"\n" +
+	"QueueRoute\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
+	"\x06groups\x18\x03 \x03(\rR\x06groups\x12\x1a\n" +
+	"\bversions\x18\x04 \x03(\tR\bversions\x12\x18\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\"l\n" +
 	"\vCanaryRoute\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\rR\x05share\x12!\n" +
@@ -18646,7 +18858,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"\xe1\x01\n" +
+	"_timelimit\"\x80\x02\n" +
 	"\bSchedule\x12\x12\n" +
 	"\x04cron\x18\x01 \x01(\tR\x04cron\x12\x1a\n" +
 	"\btimezone\x18\x02 \x01(\tR\btimezone\x12\x1a\n" +
@@ -18657,7 +18869,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"tells_time\x18\a \x01(\bR\ttellsTime\x12\x0e\n" +
 	"\x02on\x18\b \x01(\bR\x02on\x12\x14\n" +
-	"\x05owner\x18\t \x01(\tR\x05owner\"\x97\x02\n" +
+	"\x05owner\x18\t \x01(\tR\x05owner\x12\x1d\n" +
+	"\tsuspended\x18\x88\x04 \x01(\bR\tsuspended\"\xb2\x02\n" +
 	"\rScheduleState\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12-\n" +
@@ -18669,7 +18882,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\askipped\x18\b \x01(\x04R\askipped\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12#\n" +
 	"\x05leaps\x18\n" +
-	" \x03(\v2\r.flow.v1.LeapR\x05leaps\"L\n" +
+	" \x03(\v2\r.flow.v1.LeapR\x05leaps\x12\x19\n" +
+	"\aresumed\x18\x88\x04 \x01(\x03R\aresumed\"L\n" +
 	"\x04Leap\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x03R\x05after\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x03R\x06before\x12\x16\n" +
@@ -19527,13 +19741,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05state\x18\x01 \x01(\v2\x16.flow.v1.ScheduleStateR\x05state:\x04\x90\xb5\x18\x01\"\x13\n" +
 	"\vScheduleDue:\x04\x90\xb5\x18\x01\"0\n" +
 	"\x05Ended\x12!\n" +
-	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call:\x04\x90\xb5\x18\x01\"\xb9\x01\n" +
+	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call:\x04\x90\xb5\x18\x01\"\xed\x01\n" +
 	"\bManifest\x12/\n" +
 	"\tfunctions\x18\x01 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12,\n" +
 	"\asockets\x18\x02 \x03(\v2\x12.flow.v1.AppSocketR\asockets\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x16\n" +
-	"\x06digest\x18\x05 \x01(\tR\x06digest\"H\n" +
+	"\x06digest\x18\x05 \x01(\tR\x06digest\x122\n" +
+	"\n" +
+	"undeclared\x18\x88\x04 \x01(\v2\x11.flow.v1.ManifestR\n" +
+	"undeclared\"H\n" +
 	"\tAppSocket\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x06socket\x18\x02 \x01(\v2\x0f.flow.v1.SocketR\x06socket\"b\n" +
@@ -19706,7 +19923,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 201)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 203)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -19776,164 +19993,166 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ClockGap)(nil),            // 65: flow.v1.ClockGap
 	(*SetDiskHold)(nil),         // 66: flow.v1.SetDiskHold
 	(*ConfigureProcessor)(nil),  // 67: flow.v1.ConfigureProcessor
-	(*CanaryRoute)(nil),         // 68: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 69: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 70: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 71: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 72: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 73: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 74: flow.v1.ScheduleState
-	(*Leap)(nil),                // 75: flow.v1.Leap
-	(*FireSchedule)(nil),        // 76: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 77: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 78: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 79: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 80: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 81: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 82: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 83: flow.v1.Backfill
-	(*Ticked)(nil),              // 84: flow.v1.Ticked
-	(*Retention)(nil),           // 85: flow.v1.Retention
-	(*PlugTo)(nil),              // 86: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 87: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 88: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 89: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 90: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 91: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 92: flow.v1.Ingest
-	(*IngestItem)(nil),          // 93: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 94: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 95: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 96: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 97: flow.v1.Deliver
-	(*Parcel)(nil),              // 98: flow.v1.Parcel
-	(*Delivered)(nil),           // 99: flow.v1.Delivered
-	(*KeyRules)(nil),            // 100: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 101: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 102: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 103: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 104: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 105: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 106: flow.v1.RemoveClass
-	(*Changes)(nil),             // 107: flow.v1.Changes
-	(*AskReply)(nil),            // 108: flow.v1.AskReply
-	(*JournalRef)(nil),          // 109: flow.v1.JournalRef
-	(*Reminder)(nil),            // 110: flow.v1.Reminder
-	(*Request)(nil),             // 111: flow.v1.Request
-	(*SendCall)(nil),            // 112: flow.v1.SendCall
-	(*AppendItems)(nil),         // 113: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 114: flow.v1.TurnInput
-	(*Turn)(nil),                // 115: flow.v1.Turn
-	(*TurnStart)(nil),           // 116: flow.v1.TurnStart
-	(*StepStart)(nil),           // 117: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 118: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 119: flow.v1.Orphan
-	(*RerunCall)(nil),           // 120: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 121: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 122: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 123: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 124: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 125: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 126: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 127: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 128: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 129: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 130: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 131: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 132: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 133: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 134: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 135: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 136: flow.v1.Found
-	(*NodeInfo)(nil),            // 137: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 138: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 139: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 140: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 141: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 142: flow.v1.EndRepair
-	(*NodeRemove)(nil),          // 143: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 144: flow.v1.Rebalance
-	(*Create)(nil),              // 145: flow.v1.Create
-	(*By)(nil),                  // 146: flow.v1.By
-	(*Function)(nil),            // 147: flow.v1.Function
-	(*Parameter)(nil),           // 148: flow.v1.Parameter
-	(*Update)(nil),              // 149: flow.v1.Update
-	(*Delete)(nil),              // 150: flow.v1.Delete
-	(*StoreCommit)(nil),         // 151: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 152: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 153: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 154: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 155: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 156: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 157: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 158: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 159: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 160: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 161: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 162: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 163: flow.v1.SocketPlace
-	(*Point)(nil),               // 164: flow.v1.Point
-	(*ModelChange)(nil),         // 165: flow.v1.ModelChange
-	(*Report)(nil),              // 166: flow.v1.Report
-	(*DeploymentReport)(nil),    // 167: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 168: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 169: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 170: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 171: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 172: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 173: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 174: flow.v1.ErrorInfo
-	(*Location)(nil),            // 175: flow.v1.Location
-	(*Reply)(nil),               // 176: flow.v1.Reply
-	(*Replies)(nil),             // 177: flow.v1.Replies
-	(*ChunkPut)(nil),            // 178: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 179: flow.v1.Enqueued
-	(*Changed)(nil),             // 180: flow.v1.Changed
-	(*Deliveries)(nil),          // 181: flow.v1.Deliveries
-	(*Completed)(nil),           // 182: flow.v1.Completed
-	(*CallReply)(nil),           // 183: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 184: flow.v1.DeadLetter
-	(*Start)(nil),               // 185: flow.v1.Start
-	(*Abort)(nil),               // 186: flow.v1.Abort
-	(*ImportActors)(nil),        // 187: flow.v1.ImportActors
-	(*ActorData)(nil),           // 188: flow.v1.ActorData
-	(*DueReminder)(nil),         // 189: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 190: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 191: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 192: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 193: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 194: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 195: flow.v1.MapInfo
-	(*MapRange)(nil),            // 196: flow.v1.MapRange
-	(*MapPage)(nil),             // 197: flow.v1.MapPage
-	(*Notified)(nil),            // 198: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 199: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 200: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 201: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 202: flow.v1.Ended
-	(*Manifest)(nil),            // 203: flow.v1.Manifest
-	(*AppSocket)(nil),           // 204: flow.v1.AppSocket
-	(*Progress)(nil),            // 205: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 206: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 207: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 208: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 209: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 210: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 211: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 212: flow.v1.LeaseBlobs
-	nil,                         // 213: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 214: flow.v1.FunctionKind
-	(*Code)(nil),                // 215: flow.v1.Code
-	(*ExternalCode)(nil),        // 216: flow.v1.ExternalCode
-	(*Object)(nil),              // 217: flow.v1.Object
-	(*Setting)(nil),             // 218: flow.v1.Setting
-	(*Webhook)(nil),             // 219: flow.v1.Webhook
-	(ArgumentKind)(0),           // 220: flow.v1.ArgumentKind
-	(Kind)(0),                   // 221: flow.v1.Kind
-	(*StoredCommit)(nil),        // 222: flow.v1.StoredCommit
-	(*Socket)(nil),              // 223: flow.v1.Socket
-	(*BuildProblem)(nil),        // 224: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 225: flow.v1.BackupStatus
+	(*QueueRouting)(nil),        // 68: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 69: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 70: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 71: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 72: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 73: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 74: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 75: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 76: flow.v1.ScheduleState
+	(*Leap)(nil),                // 77: flow.v1.Leap
+	(*FireSchedule)(nil),        // 78: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 79: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 80: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 81: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 82: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 83: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 84: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 85: flow.v1.Backfill
+	(*Ticked)(nil),              // 86: flow.v1.Ticked
+	(*Retention)(nil),           // 87: flow.v1.Retention
+	(*PlugTo)(nil),              // 88: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 89: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 90: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 91: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 92: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 93: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 94: flow.v1.Ingest
+	(*IngestItem)(nil),          // 95: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 96: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 97: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 98: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 99: flow.v1.Deliver
+	(*Parcel)(nil),              // 100: flow.v1.Parcel
+	(*Delivered)(nil),           // 101: flow.v1.Delivered
+	(*KeyRules)(nil),            // 102: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 103: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 104: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 105: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 106: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 107: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 108: flow.v1.RemoveClass
+	(*Changes)(nil),             // 109: flow.v1.Changes
+	(*AskReply)(nil),            // 110: flow.v1.AskReply
+	(*JournalRef)(nil),          // 111: flow.v1.JournalRef
+	(*Reminder)(nil),            // 112: flow.v1.Reminder
+	(*Request)(nil),             // 113: flow.v1.Request
+	(*SendCall)(nil),            // 114: flow.v1.SendCall
+	(*AppendItems)(nil),         // 115: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 116: flow.v1.TurnInput
+	(*Turn)(nil),                // 117: flow.v1.Turn
+	(*TurnStart)(nil),           // 118: flow.v1.TurnStart
+	(*StepStart)(nil),           // 119: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 120: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 121: flow.v1.Orphan
+	(*RerunCall)(nil),           // 122: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 123: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 124: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 125: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 126: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 127: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 128: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 129: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 130: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 131: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 132: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 133: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 134: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 135: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 136: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 137: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 138: flow.v1.Found
+	(*NodeInfo)(nil),            // 139: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 140: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 141: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 142: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 143: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 144: flow.v1.EndRepair
+	(*NodeRemove)(nil),          // 145: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 146: flow.v1.Rebalance
+	(*Create)(nil),              // 147: flow.v1.Create
+	(*By)(nil),                  // 148: flow.v1.By
+	(*Function)(nil),            // 149: flow.v1.Function
+	(*Parameter)(nil),           // 150: flow.v1.Parameter
+	(*Update)(nil),              // 151: flow.v1.Update
+	(*Delete)(nil),              // 152: flow.v1.Delete
+	(*StoreCommit)(nil),         // 153: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 154: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 155: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 156: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 157: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 158: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 159: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 160: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 161: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 162: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 163: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 164: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 165: flow.v1.SocketPlace
+	(*Point)(nil),               // 166: flow.v1.Point
+	(*ModelChange)(nil),         // 167: flow.v1.ModelChange
+	(*Report)(nil),              // 168: flow.v1.Report
+	(*DeploymentReport)(nil),    // 169: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 170: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 171: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 172: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 173: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 174: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 175: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 176: flow.v1.ErrorInfo
+	(*Location)(nil),            // 177: flow.v1.Location
+	(*Reply)(nil),               // 178: flow.v1.Reply
+	(*Replies)(nil),             // 179: flow.v1.Replies
+	(*ChunkPut)(nil),            // 180: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 181: flow.v1.Enqueued
+	(*Changed)(nil),             // 182: flow.v1.Changed
+	(*Deliveries)(nil),          // 183: flow.v1.Deliveries
+	(*Completed)(nil),           // 184: flow.v1.Completed
+	(*CallReply)(nil),           // 185: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 186: flow.v1.DeadLetter
+	(*Start)(nil),               // 187: flow.v1.Start
+	(*Abort)(nil),               // 188: flow.v1.Abort
+	(*ImportActors)(nil),        // 189: flow.v1.ImportActors
+	(*ActorData)(nil),           // 190: flow.v1.ActorData
+	(*DueReminder)(nil),         // 191: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 192: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 193: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 194: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 195: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 196: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 197: flow.v1.MapInfo
+	(*MapRange)(nil),            // 198: flow.v1.MapRange
+	(*MapPage)(nil),             // 199: flow.v1.MapPage
+	(*Notified)(nil),            // 200: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 201: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 202: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 203: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 204: flow.v1.Ended
+	(*Manifest)(nil),            // 205: flow.v1.Manifest
+	(*AppSocket)(nil),           // 206: flow.v1.AppSocket
+	(*Progress)(nil),            // 207: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 208: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 209: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 210: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 211: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 212: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 213: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 214: flow.v1.LeaseBlobs
+	nil,                         // 215: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 216: flow.v1.FunctionKind
+	(*Code)(nil),                // 217: flow.v1.Code
+	(*ExternalCode)(nil),        // 218: flow.v1.ExternalCode
+	(*Object)(nil),              // 219: flow.v1.Object
+	(*Setting)(nil),             // 220: flow.v1.Setting
+	(*Webhook)(nil),             // 221: flow.v1.Webhook
+	(ArgumentKind)(0),           // 222: flow.v1.ArgumentKind
+	(Kind)(0),                   // 223: flow.v1.Kind
+	(*StoredCommit)(nil),        // 224: flow.v1.StoredCommit
+	(*Socket)(nil),              // 225: flow.v1.Socket
+	(*BuildProblem)(nil),        // 226: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 227: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -19947,8 +20166,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	214, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	205, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	216, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	207, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -19958,7 +20177,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	13,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
 	13,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
 	22,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	85,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	87,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	28,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	13,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	31,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
@@ -19986,176 +20205,180 @@ var file_messages_commands_proto_depIdxs = []int32{
 	40,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
 	13,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	22,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	98,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	100, // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 51: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
 	58,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	15,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	107, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	205, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	109, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	207, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	60,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	215, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	68,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	215, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	86,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	87,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	148, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	85,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	73,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	214, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	100, // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	73,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	75,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	13,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	78,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	13,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	77,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	81,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	78,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	77,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	174, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	90,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	93,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	25,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	52,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	31,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	93,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	98,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	103, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	146, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	111, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	110, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	193, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	23,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	109, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	109, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	109, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	108, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	15,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 98: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	22,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	25,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	18,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 104: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 105: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	114, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	111, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	115, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	115, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	117, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	214, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	118, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	25,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	124, // 115: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 116: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	122, // 117: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	131, // 118: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	146, // 119: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	137, // 120: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	213, // 121: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	216, // 122: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	216, // 123: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	137, // 124: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	217, // 125: flow.v1.Create.object:type_name -> flow.v1.Object
-	147, // 126: flow.v1.Create.functions:type_name -> flow.v1.Function
-	204, // 127: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	146, // 128: flow.v1.Create.by:type_name -> flow.v1.By
-	148, // 129: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	214, // 130: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	218, // 131: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	219, // 132: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	220, // 133: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	221, // 134: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	217, // 135: flow.v1.Update.object:type_name -> flow.v1.Object
-	147, // 136: flow.v1.Update.functions:type_name -> flow.v1.Function
-	204, // 137: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	146, // 138: flow.v1.Update.by:type_name -> flow.v1.By
-	156, // 139: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	221, // 140: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	146, // 141: flow.v1.Delete.by:type_name -> flow.v1.By
-	222, // 142: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	146, // 143: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	146, // 144: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	146, // 145: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	221, // 146: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	192, // 147: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	146, // 148: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	174, // 149: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	223, // 150: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	223, // 151: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	156, // 152: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	146, // 153: flow.v1.Rollback.by:type_name -> flow.v1.By
-	160, // 154: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	165, // 155: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	146, // 156: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	163, // 157: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	164, // 158: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	145, // 159: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	149, // 160: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	150, // 161: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	167, // 162: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	217, // 163: flow.v1.Report.workers:type_name -> flow.v1.Object
-	203, // 164: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	224, // 165: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	203, // 166: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	172, // 167: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	225, // 168: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	172, // 169: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 170: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	175, // 171: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	174, // 172: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	179, // 173: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	180, // 174: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	182, // 175: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	183, // 176: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	177, // 177: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	178, // 178: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	191, // 179: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	84,  // 180: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	208, // 181: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	176, // 182: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 183: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	217, // 184: flow.v1.Changed.object:type_name -> flow.v1.Object
-	181, // 185: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	217, // 186: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 187: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 188: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	122, // 189: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	125, // 190: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 191: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 192: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 193: flow.v1.Start.again:type_name -> flow.v1.Again
-	215, // 194: flow.v1.Start.code:type_name -> flow.v1.Code
-	214, // 195: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	116, // 196: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	195, // 197: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	188, // 198: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	189, // 199: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	193, // 200: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 201: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	190, // 202: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	194, // 203: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	194, // 204: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	74,  // 205: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 206: flow.v1.Ended.call:type_name -> flow.v1.Call
-	147, // 207: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	204, // 208: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	223, // 209: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	206, // 210: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	206, // 211: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	207, // 212: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	207, // 213: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	207, // 214: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	215, // [215:215] is the sub-list for method output_type
-	215, // [215:215] is the sub-list for method input_type
-	215, // [215:215] is the sub-list for extension type_name
-	215, // [215:215] is the sub-list for extension extendee
-	0,   // [0:215] is the sub-list for field type_name
+	217, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	70,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	68,  // 61: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	69,  // 62: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	69,  // 63: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	217, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	88,  // 65: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	89,  // 66: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	150, // 67: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	87,  // 68: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	75,  // 69: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	216, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	102, // 71: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	75,  // 72: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	77,  // 73: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 74: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	80,  // 75: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 76: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	79,  // 77: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	83,  // 78: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	80,  // 79: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	79,  // 80: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	176, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	92,  // 82: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	95,  // 83: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	25,  // 84: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	52,  // 85: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	31,  // 86: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	95,  // 87: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	100, // 88: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	105, // 89: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	148, // 90: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	113, // 91: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	112, // 92: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	195, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	23,  // 94: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 95: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	111, // 96: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	111, // 97: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	111, // 98: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	110, // 99: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	15,  // 100: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 101: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 102: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	22,  // 103: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 104: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	25,  // 105: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	18,  // 106: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 107: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 108: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 109: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	116, // 110: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	113, // 111: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	117, // 112: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	117, // 113: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	119, // 114: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	216, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	120, // 116: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	25,  // 117: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	126, // 118: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 119: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	124, // 120: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	133, // 121: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	148, // 122: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	139, // 123: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	215, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	218, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	218, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	139, // 127: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	219, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
+	149, // 129: flow.v1.Create.functions:type_name -> flow.v1.Function
+	206, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	148, // 131: flow.v1.Create.by:type_name -> flow.v1.By
+	150, // 132: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	216, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	220, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	221, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	222, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	223, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	219, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
+	149, // 139: flow.v1.Update.functions:type_name -> flow.v1.Function
+	206, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	148, // 141: flow.v1.Update.by:type_name -> flow.v1.By
+	158, // 142: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	223, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	148, // 144: flow.v1.Delete.by:type_name -> flow.v1.By
+	224, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	148, // 146: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	148, // 147: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	148, // 148: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	223, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	194, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	148, // 151: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	176, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	225, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	225, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	158, // 155: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	148, // 156: flow.v1.Rollback.by:type_name -> flow.v1.By
+	162, // 157: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	167, // 158: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	148, // 159: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	165, // 160: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	166, // 161: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	147, // 162: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	151, // 163: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	152, // 164: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	169, // 165: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	219, // 166: flow.v1.Report.workers:type_name -> flow.v1.Object
+	205, // 167: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	226, // 168: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	205, // 169: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	174, // 170: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	227, // 171: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	174, // 172: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 173: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	177, // 174: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	176, // 175: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	181, // 176: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	182, // 177: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	184, // 178: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	185, // 179: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	179, // 180: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	180, // 181: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	193, // 182: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	86,  // 183: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	210, // 184: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	178, // 185: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 186: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	219, // 187: flow.v1.Changed.object:type_name -> flow.v1.Object
+	183, // 188: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	219, // 189: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 190: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 191: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	124, // 192: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	127, // 193: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 194: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 195: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 196: flow.v1.Start.again:type_name -> flow.v1.Again
+	217, // 197: flow.v1.Start.code:type_name -> flow.v1.Code
+	216, // 198: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	118, // 199: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	197, // 200: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	190, // 201: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	191, // 202: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	195, // 203: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 204: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	192, // 205: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	196, // 206: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	196, // 207: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	76,  // 208: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 209: flow.v1.Ended.call:type_name -> flow.v1.Call
+	149, // 210: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	206, // 211: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	205, // 212: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	225, // 213: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	208, // 214: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	208, // 215: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	209, // 216: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	209, // 217: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	209, // 218: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	219, // [219:219] is the sub-list for method output_type
+	219, // [219:219] is the sub-list for method input_type
+	219, // [219:219] is the sub-list for extension type_name
+	219, // [219:219] is the sub-list for extension extendee
+	0,   // [0:219] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -20167,23 +20390,23 @@ func file_messages_commands_proto_init() {
 	file_messages_options_proto_init()
 	file_messages_commands_proto_msgTypes[9].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[28].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[66].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[61].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[68].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[88].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[98].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[152].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[90].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[96].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[154].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[163].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[165].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -20201,7 +20424,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   201,
+			NumMessages:   203,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

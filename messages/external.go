@@ -2,8 +2,10 @@ package messages
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -36,6 +38,17 @@ func NewVersion(label string, hash []byte) (string, error) {
 		return "", fmt.Errorf("invalid release label %.140q: use up to 128 letters, digits and the characters ._+/:-, and start with a letter or digit", label)
 	}
 	return version, nil
+}
+
+// VersionWith returns the name of a node's code with a label and options. From LevelNodeQueues on, new
+// versions are named without options. The code must have a source.
+func (e *ExternalCode) VersionWith(label string, options []string) (string, error) {
+	identity := fmt.Appendf(slices.Clone(e.Source.Hash), "%q %q %q %d", e.App, e.Module, options, e.Source.Edition)
+	if e.Source.Concurrency > 0 {
+		identity = fmt.Appendf(identity, " %d", e.Source.Concurrency)
+	}
+	hash := sha256.Sum256(identity)
+	return NewVersion(label, hash[:])
 }
 
 // ValidVersion reports whether NewVersion could have returned a version.

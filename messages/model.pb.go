@@ -3527,7 +3527,15 @@ type ExternalCode struct {
 	// Why the node's manifest was refused.
 	Refusal string `protobuf:"bytes,8,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	// If true, the node is a library in a Go program, and runs the calls in its own process.
-	InProcess     bool `protobuf:"varint,20,opt,name=in_process,json=inProcess,proto3" json:"in_process,omitempty"`
+	InProcess bool `protobuf:"varint,20,opt,name=in_process,json=inProcess,proto3" json:"in_process,omitempty"`
+	// What the version's hash covers, except the options. Stored from feature level 13.
+	Source *VersionSource `protobuf:"bytes,520,opt,name=source,proto3" json:"source,omitempty"`
+	// The Go main package, the name in `pyproject.toml` or `package.json`, or else the folder.
+	Project string `protobuf:"bytes,521,opt,name=project,proto3" json:"project,omitempty"`
+	// If true, nobody chose the processor's name.
+	DefaultName bool `protobuf:"varint,522,opt,name=default_name,json=defaultName,proto3" json:"default_name,omitempty"`
+	// What the node declares. Unset until it has loaded the app, and below feature level 13.
+	Declaration   *NodeDeclaration `protobuf:"bytes,523,opt,name=declaration,proto3" json:"declaration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3625,6 +3633,188 @@ func (x *ExternalCode) GetInProcess() bool {
 	return false
 }
 
+func (x *ExternalCode) GetSource() *VersionSource {
+	if x != nil {
+		return x.Source
+	}
+	return nil
+}
+
+func (x *ExternalCode) GetProject() string {
+	if x != nil {
+		return x.Project
+	}
+	return ""
+}
+
+func (x *ExternalCode) GetDefaultName() bool {
+	if x != nil {
+		return x.DefaultName
+	}
+	return false
+}
+
+func (x *ExternalCode) GetDeclaration() *NodeDeclaration {
+	if x != nil {
+		return x.Declaration
+	}
+	return nil
+}
+
+// The inputs of a version's hash, apart from the kind of app, its modules and its options.
+type VersionSource struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The hash of the source files or the Go program.
+	Hash    []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	Edition uint32 `protobuf:"varint,2,opt,name=edition,proto3" json:"edition,omitempty"`
+	// The key `concurrency` of the project, or 0.
+	Concurrency   int32 `protobuf:"varint,3,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VersionSource) Reset() {
+	*x = VersionSource{}
+	mi := &file_messages_model_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VersionSource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VersionSource) ProtoMessage() {}
+
+func (x *VersionSource) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VersionSource.ProtoReflect.Descriptor instead.
+func (*VersionSource) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *VersionSource) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
+func (x *VersionSource) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
+func (x *VersionSource) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+// What an external node declares. Nodes of one version can differ in their flags and variables.
+type NodeDeclaration struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A digest of the functions and their settings, without queues and Celery's schedules.
+	Settings string `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// A digest of Celery's schedules. Empty without `--beat`.
+	Schedules string `protobuf:"bytes,2,opt,name=schedules,proto3" json:"schedules,omitempty"`
+	// The node's Celery queues, sorted.
+	Queues []string `protobuf:"bytes,3,rep,name=queues,proto3" json:"queues,omitempty"`
+	// If true, the node runs the app's marked functions and actors, but another processor may own them.
+	Secondary bool `protobuf:"varint,4,opt,name=secondary,proto3" json:"secondary,omitempty"`
+	// The index of the meta log entry in which the node first loaded the app.
+	Since uint64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	// If true, this is a copy of the version's declaration, and the node has yet to report its own.
+	Assumed       bool `protobuf:"varint,6,opt,name=assumed,proto3" json:"assumed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeDeclaration) Reset() {
+	*x = NodeDeclaration{}
+	mi := &file_messages_model_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeDeclaration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeDeclaration) ProtoMessage() {}
+
+func (x *NodeDeclaration) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeDeclaration.ProtoReflect.Descriptor instead.
+func (*NodeDeclaration) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *NodeDeclaration) GetSettings() string {
+	if x != nil {
+		return x.Settings
+	}
+	return ""
+}
+
+func (x *NodeDeclaration) GetSchedules() string {
+	if x != nil {
+		return x.Schedules
+	}
+	return ""
+}
+
+func (x *NodeDeclaration) GetQueues() []string {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *NodeDeclaration) GetSecondary() bool {
+	if x != nil {
+		return x.Secondary
+	}
+	return false
+}
+
+func (x *NodeDeclaration) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *NodeDeclaration) GetAssumed() bool {
+	if x != nil {
+		return x.Assumed
+	}
+	return false
+}
+
 // The component of a node that deploys processors on it.
 type Agent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3640,7 +3830,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3842,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3855,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{16}
+	return file_messages_model_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Agent) GetNode() string {
@@ -3734,7 +3924,7 @@ type Worker struct {
 
 func (x *Worker) Reset() {
 	*x = Worker{}
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3746,7 +3936,7 @@ func (x *Worker) String() string {
 func (*Worker) ProtoMessage() {}
 
 func (x *Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3759,7 +3949,7 @@ func (x *Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Worker.ProtoReflect.Descriptor instead.
 func (*Worker) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{17}
+	return file_messages_model_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Worker) GetAgent() string {
@@ -3871,7 +4061,7 @@ type BuildProblem struct {
 
 func (x *BuildProblem) Reset() {
 	*x = BuildProblem{}
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3883,7 +4073,7 @@ func (x *BuildProblem) String() string {
 func (*BuildProblem) ProtoMessage() {}
 
 func (x *BuildProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3896,7 +4086,7 @@ func (x *BuildProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildProblem.ProtoReflect.Descriptor instead.
 func (*BuildProblem) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{18}
+	return file_messages_model_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BuildProblem) GetProcessor() string {
@@ -3965,7 +4155,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3977,7 +4167,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3990,7 +4180,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{19}
+	return file_messages_model_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Deployment) GetProcessor() string {
@@ -4100,7 +4290,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4112,7 +4302,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4125,7 +4315,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{20}
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *User) GetEmail() string {
@@ -4215,7 +4405,7 @@ type OIDCAccount struct {
 
 func (x *OIDCAccount) Reset() {
 	*x = OIDCAccount{}
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4417,7 @@ func (x *OIDCAccount) String() string {
 func (*OIDCAccount) ProtoMessage() {}
 
 func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4430,7 @@ func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCAccount.ProtoReflect.Descriptor instead.
 func (*OIDCAccount) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{21}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OIDCAccount) GetIssuer() string {
@@ -4281,7 +4471,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4483,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4496,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Role) GetPrivileges() []string {
@@ -4342,7 +4532,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4354,7 +4544,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4557,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Token) GetUser() string {
@@ -4442,7 +4632,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4644,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4657,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{24}
+	return file_messages_model_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4525,7 +4715,7 @@ type JoinToken struct {
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4727,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4740,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{25}
+	return file_messages_model_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JoinToken) GetScheduler() string {
@@ -4618,7 +4808,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4820,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4833,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{26}
+	return file_messages_model_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Quota) GetProcessors() []string {
@@ -4702,7 +4892,7 @@ type Audited struct {
 
 func (x *Audited) Reset() {
 	*x = Audited{}
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4714,7 +4904,7 @@ func (x *Audited) String() string {
 func (*Audited) ProtoMessage() {}
 
 func (x *Audited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4917,7 @@ func (x *Audited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audited.ProtoReflect.Descriptor instead.
 func (*Audited) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{27}
+	return file_messages_model_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Audited) GetIndex() uint64 {
@@ -4838,7 +5028,7 @@ type Privilege struct {
 
 func (x *Privilege) Reset() {
 	*x = Privilege{}
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4850,7 +5040,7 @@ func (x *Privilege) String() string {
 func (*Privilege) ProtoMessage() {}
 
 func (x *Privilege) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4863,7 +5053,7 @@ func (x *Privilege) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Privilege.ProtoReflect.Descriptor instead.
 func (*Privilege) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{28}
+	return file_messages_model_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Privilege) GetRight() string {
@@ -4916,7 +5106,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +5118,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5131,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{29}
+	return file_messages_model_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Sink) GetTo() string {
@@ -5083,7 +5273,7 @@ type SinkProgress struct {
 
 func (x *SinkProgress) Reset() {
 	*x = SinkProgress{}
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5095,7 +5285,7 @@ func (x *SinkProgress) String() string {
 func (*SinkProgress) ProtoMessage() {}
 
 func (x *SinkProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5108,7 +5298,7 @@ func (x *SinkProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkProgress.ProtoReflect.Descriptor instead.
 func (*SinkProgress) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{30}
+	return file_messages_model_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SinkProgress) GetSink() string {
@@ -5254,7 +5444,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5266,7 +5456,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5279,7 +5469,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{31}
+	return file_messages_model_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Network) GetNetworkId() string {
@@ -5479,7 +5669,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5491,7 +5681,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5504,7 +5694,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{32}
+	return file_messages_model_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BackupStatus) GetTo() string {
@@ -5615,7 +5805,7 @@ type OIDCSettings struct {
 
 func (x *OIDCSettings) Reset() {
 	*x = OIDCSettings{}
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5627,7 +5817,7 @@ func (x *OIDCSettings) String() string {
 func (*OIDCSettings) ProtoMessage() {}
 
 func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5640,7 +5830,7 @@ func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCSettings.ProtoReflect.Descriptor instead.
 func (*OIDCSettings) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{33}
+	return file_messages_model_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OIDCSettings) GetIssuer() string {
@@ -5721,7 +5911,7 @@ type StoredRepository struct {
 
 func (x *StoredRepository) Reset() {
 	*x = StoredRepository{}
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5733,7 +5923,7 @@ func (x *StoredRepository) String() string {
 func (*StoredRepository) ProtoMessage() {}
 
 func (x *StoredRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5746,7 +5936,7 @@ func (x *StoredRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRepository.ProtoReflect.Descriptor instead.
 func (*StoredRepository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{34}
+	return file_messages_model_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StoredRepository) GetName() string {
@@ -5819,7 +6009,7 @@ type StoredCommit struct {
 
 func (x *StoredCommit) Reset() {
 	*x = StoredCommit{}
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5831,7 +6021,7 @@ func (x *StoredCommit) String() string {
 func (*StoredCommit) ProtoMessage() {}
 
 func (x *StoredCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5844,7 +6034,7 @@ func (x *StoredCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCommit.ProtoReflect.Descriptor instead.
 func (*StoredCommit) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{35}
+	return file_messages_model_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StoredCommit) GetHash() string {
@@ -5908,7 +6098,7 @@ type SourceFile struct {
 
 func (x *SourceFile) Reset() {
 	*x = SourceFile{}
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5920,7 +6110,7 @@ func (x *SourceFile) String() string {
 func (*SourceFile) ProtoMessage() {}
 
 func (x *SourceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5933,7 +6123,7 @@ func (x *SourceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFile.ProtoReflect.Descriptor instead.
 func (*SourceFile) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{36}
+	return file_messages_model_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SourceFile) GetName() string {
@@ -5967,7 +6157,7 @@ type Repository struct {
 
 func (x *Repository) Reset() {
 	*x = Repository{}
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5979,7 +6169,7 @@ func (x *Repository) String() string {
 func (*Repository) ProtoMessage() {}
 
 func (x *Repository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5992,7 +6182,7 @@ func (x *Repository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repository.ProtoReflect.Descriptor instead.
 func (*Repository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{37}
+	return file_messages_model_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Repository) GetPattern() string {
@@ -6039,7 +6229,7 @@ type Scheduler struct {
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6051,7 +6241,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6064,7 +6254,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{38}
+	return file_messages_model_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -6094,7 +6284,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[39]
+	mi := &file_messages_model_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6106,7 +6296,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[39]
+	mi := &file_messages_model_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6119,7 +6309,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{39}
+	return file_messages_model_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -6506,7 +6696,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x13unreachable_servers\x18\xb0\x04 \x03(\tR\x12unreachableServers\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x87\x02\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xb4\x03\n" +
 	"\fExternalCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x10\n" +
@@ -6519,7 +6709,22 @@ const file_messages_model_proto_rawDesc = "" +
 	"\brevision\x18\a \x01(\x04R\brevision\x12\x18\n" +
 	"\arefusal\x18\b \x01(\tR\arefusal\x12\x1d\n" +
 	"\n" +
-	"in_process\x18\x14 \x01(\bR\tinProcess\"q\n" +
+	"in_process\x18\x14 \x01(\bR\tinProcess\x12/\n" +
+	"\x06source\x18\x88\x04 \x01(\v2\x16.flow.v1.VersionSourceR\x06source\x12\x19\n" +
+	"\aproject\x18\x89\x04 \x01(\tR\aproject\x12\"\n" +
+	"\fdefault_name\x18\x8a\x04 \x01(\bR\vdefaultName\x12;\n" +
+	"\vdeclaration\x18\x8b\x04 \x01(\v2\x18.flow.v1.NodeDeclarationR\vdeclaration\"_\n" +
+	"\rVersionSource\x12\x12\n" +
+	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x18\n" +
+	"\aedition\x18\x02 \x01(\rR\aedition\x12 \n" +
+	"\vconcurrency\x18\x03 \x01(\x05R\vconcurrency\"\xb1\x01\n" +
+	"\x0fNodeDeclaration\x12\x1a\n" +
+	"\bsettings\x18\x01 \x01(\tR\bsettings\x12\x1c\n" +
+	"\tschedules\x18\x02 \x01(\tR\tschedules\x12\x16\n" +
+	"\x06queues\x18\x03 \x03(\tR\x06queues\x12\x1c\n" +
+	"\tsecondary\x18\x04 \x01(\bR\tsecondary\x12\x14\n" +
+	"\x05since\x18\x05 \x01(\x04R\x05since\x12\x18\n" +
+	"\aassumed\x18\x06 \x01(\bR\aassumed\"q\n" +
 	"\x05Agent\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x12\n" +
@@ -6822,7 +7027,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),                // 0: flow.v1.Kind
 	(FunctionKind)(0),        // 1: flow.v1.FunctionKind
@@ -6843,34 +7048,36 @@ var file_messages_model_proto_goTypes = []any{
 	(*Argument)(nil),         // 16: flow.v1.Argument
 	(*Node)(nil),             // 17: flow.v1.Node
 	(*ExternalCode)(nil),     // 18: flow.v1.ExternalCode
-	(*Agent)(nil),            // 19: flow.v1.Agent
-	(*Worker)(nil),           // 20: flow.v1.Worker
-	(*BuildProblem)(nil),     // 21: flow.v1.BuildProblem
-	(*Deployment)(nil),       // 22: flow.v1.Deployment
-	(*User)(nil),             // 23: flow.v1.User
-	(*OIDCAccount)(nil),      // 24: flow.v1.OIDCAccount
-	(*Role)(nil),             // 25: flow.v1.Role
-	(*Token)(nil),            // 26: flow.v1.Token
-	(*Secret)(nil),           // 27: flow.v1.Secret
-	(*JoinToken)(nil),        // 28: flow.v1.JoinToken
-	(*Quota)(nil),            // 29: flow.v1.Quota
-	(*Audited)(nil),          // 30: flow.v1.Audited
-	(*Privilege)(nil),        // 31: flow.v1.Privilege
-	(*Sink)(nil),             // 32: flow.v1.Sink
-	(*SinkProgress)(nil),     // 33: flow.v1.SinkProgress
-	(*Network)(nil),          // 34: flow.v1.Network
-	(*BackupStatus)(nil),     // 35: flow.v1.BackupStatus
-	(*OIDCSettings)(nil),     // 36: flow.v1.OIDCSettings
-	(*StoredRepository)(nil), // 37: flow.v1.StoredRepository
-	(*StoredCommit)(nil),     // 38: flow.v1.StoredCommit
-	(*SourceFile)(nil),       // 39: flow.v1.SourceFile
-	(*Repository)(nil),       // 40: flow.v1.Repository
-	(*Scheduler)(nil),        // 41: flow.v1.Scheduler
-	(*StatusChange)(nil),     // 42: flow.v1.StatusChange
-	nil,                      // 43: flow.v1.Processor.ResourcesEntry
-	nil,                      // 44: flow.v1.Node.ResourcesEntry
-	nil,                      // 45: flow.v1.Quota.ResourcesEntry
-	(*Source)(nil),           // 46: flow.v1.Source
+	(*VersionSource)(nil),    // 19: flow.v1.VersionSource
+	(*NodeDeclaration)(nil),  // 20: flow.v1.NodeDeclaration
+	(*Agent)(nil),            // 21: flow.v1.Agent
+	(*Worker)(nil),           // 22: flow.v1.Worker
+	(*BuildProblem)(nil),     // 23: flow.v1.BuildProblem
+	(*Deployment)(nil),       // 24: flow.v1.Deployment
+	(*User)(nil),             // 25: flow.v1.User
+	(*OIDCAccount)(nil),      // 26: flow.v1.OIDCAccount
+	(*Role)(nil),             // 27: flow.v1.Role
+	(*Token)(nil),            // 28: flow.v1.Token
+	(*Secret)(nil),           // 29: flow.v1.Secret
+	(*JoinToken)(nil),        // 30: flow.v1.JoinToken
+	(*Quota)(nil),            // 31: flow.v1.Quota
+	(*Audited)(nil),          // 32: flow.v1.Audited
+	(*Privilege)(nil),        // 33: flow.v1.Privilege
+	(*Sink)(nil),             // 34: flow.v1.Sink
+	(*SinkProgress)(nil),     // 35: flow.v1.SinkProgress
+	(*Network)(nil),          // 36: flow.v1.Network
+	(*BackupStatus)(nil),     // 37: flow.v1.BackupStatus
+	(*OIDCSettings)(nil),     // 38: flow.v1.OIDCSettings
+	(*StoredRepository)(nil), // 39: flow.v1.StoredRepository
+	(*StoredCommit)(nil),     // 40: flow.v1.StoredCommit
+	(*SourceFile)(nil),       // 41: flow.v1.SourceFile
+	(*Repository)(nil),       // 42: flow.v1.Repository
+	(*Scheduler)(nil),        // 43: flow.v1.Scheduler
+	(*StatusChange)(nil),     // 44: flow.v1.StatusChange
+	nil,                      // 45: flow.v1.Processor.ResourcesEntry
+	nil,                      // 46: flow.v1.Node.ResourcesEntry
+	nil,                      // 47: flow.v1.Quota.ResourcesEntry
+	(*Source)(nil),           // 48: flow.v1.Source
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
@@ -6881,23 +7088,23 @@ var file_messages_model_proto_depIdxs = []int32{
 	13, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
 	16, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
 	17, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
-	19, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
-	20, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
-	22, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
-	23, // 11: flow.v1.Object.user:type_name -> flow.v1.User
-	25, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
-	31, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
-	34, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	41, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
-	26, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
-	27, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
-	32, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
-	46, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
-	28, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
-	29, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
+	21, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
+	22, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
+	24, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
+	25, // 11: flow.v1.Object.user:type_name -> flow.v1.User
+	27, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
+	33, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
+	36, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
+	43, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	28, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
+	29, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
+	34, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
+	48, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
+	30, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
+	31, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
 	9,  // 22: flow.v1.Processor.serving:type_name -> flow.v1.Code
 	10, // 23: flow.v1.Processor.overrides:type_name -> flow.v1.Override
-	43, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
+	45, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
 	6,  // 25: flow.v1.Processor.canary_run:type_name -> flow.v1.CanaryRun
 	8,  // 26: flow.v1.CanaryCounts.functions:type_name -> flow.v1.CanaryFunction
 	10, // 27: flow.v1.Code.overrides:type_name -> flow.v1.Override
@@ -6906,20 +7113,22 @@ var file_messages_model_proto_depIdxs = []int32{
 	15, // 30: flow.v1.Task.settings:type_name -> flow.v1.Setting
 	14, // 31: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
 	2,  // 32: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
-	44, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
+	46, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
 	18, // 34: flow.v1.Node.external:type_name -> flow.v1.ExternalCode
-	24, // 35: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
-	45, // 36: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
-	0,  // 37: flow.v1.Audited.kind:type_name -> flow.v1.Kind
-	33, // 38: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	40, // 39: flow.v1.Network.repositories:type_name -> flow.v1.Repository
-	36, // 40: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
-	39, // 41: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	19, // 35: flow.v1.ExternalCode.source:type_name -> flow.v1.VersionSource
+	20, // 36: flow.v1.ExternalCode.declaration:type_name -> flow.v1.NodeDeclaration
+	26, // 37: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
+	47, // 38: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
+	0,  // 39: flow.v1.Audited.kind:type_name -> flow.v1.Kind
+	35, // 40: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
+	42, // 41: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	38, // 42: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
+	41, // 43: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_messages_model_proto_init() }
@@ -6960,7 +7169,7 @@ func file_messages_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

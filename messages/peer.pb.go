@@ -1233,6 +1233,8 @@ type Backlog struct {
 	Shared         int64                  `protobuf:"varint,500,opt,name=shared,proto3" json:"shared,omitempty"`                                       // the part of running that is calls in wide slots
 	RunnableAlone  int64                  `protobuf:"varint,501,opt,name=runnable_alone,json=runnableAlone,proto3" json:"runnable_alone,omitempty"`    // the part of runnable whose sockets have the setting alone
 	SlotsExhausted bool                   `protobuf:"varint,502,opt,name=slots_exhausted,json=slotsExhausted,proto3" json:"slots_exhausted,omitempty"` // the partition accepts no more slots of the processor
+	Queues         []*Backlog             `protobuf:"bytes,520,rep,name=queues,proto3" json:"queues,omitempty"`                                        // of each Celery queue on external nodes; name is the queue's
+	NoNode         bool                   `protobuf:"varint,521,opt,name=no_node,json=noNode,proto3" json:"no_node,omitempty"`                         // of a queue: no ready node runs it
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1333,6 +1335,20 @@ func (x *Backlog) GetRunnableAlone() int64 {
 func (x *Backlog) GetSlotsExhausted() bool {
 	if x != nil {
 		return x.SlotsExhausted
+	}
+	return false
+}
+
+func (x *Backlog) GetQueues() []*Backlog {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *Backlog) GetNoNode() bool {
+	if x != nil {
+		return x.NoNode
 	}
 	return false
 }
@@ -6332,14 +6348,22 @@ func (x *PreviousCode) GetFunctions() []*Function {
 
 // StoredVersions is the model's record of the versions of a processor.
 type StoredVersions struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Versions      []*StoredVersion       `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`                           // oldest first
-	VacantSince   int64                  `protobuf:"varint,2,opt,name=vacant_since,json=vacantSince,proto3" json:"vacant_since,omitempty"` // since when the current version has had no ready node, or 0
-	Requested     string                 `protobuf:"bytes,3,opt,name=requested,proto3" json:"requested,omitempty"`                         // a version that takes over with its first ready node
-	Live          []string               `protobuf:"bytes,4,rep,name=live,proto3" json:"live,omitempty"`                                   // the versions that have a ready node, sorted
-	Missing       []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`                             // as in ConfigureProcessor
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Versions    []*StoredVersion       `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`                           // oldest first
+	VacantSince int64                  `protobuf:"varint,2,opt,name=vacant_since,json=vacantSince,proto3" json:"vacant_since,omitempty"` // since when the current version has had no ready node, or 0
+	Requested   string                 `protobuf:"bytes,3,opt,name=requested,proto3" json:"requested,omitempty"`                         // a version that takes over with its first ready node
+	Live        []string               `protobuf:"bytes,4,rep,name=live,proto3" json:"live,omitempty"`                                   // the versions that have a ready node, sorted
+	Missing     []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`                             // as in ConfigureProcessor
+	// These fields are set from LevelNodeQueues on.
+	Queues           []string `protobuf:"bytes,520,rep,name=queues,proto3" json:"queues,omitempty"`                                             // the Celery queues that have a node or a socket, sorted
+	Named            []string `protobuf:"bytes,521,rep,name=named,proto3" json:"named,omitempty"`                                               // those that a node's -Q has named, sorted
+	Schedules        string   `protobuf:"bytes,522,opt,name=schedules,proto3" json:"schedules,omitempty"`                                       // the digest of Celery's schedules that apply
+	BeatSuspended    bool     `protobuf:"varint,523,opt,name=beat_suspended,json=beatSuspended,proto3" json:"beat_suspended,omitempty"`         // when nodes were last ready, none of them had --beat
+	Applied          string   `protobuf:"bytes,524,opt,name=applied,proto3" json:"applied,omitempty"`                                           // identifies the declarations that the sockets follow
+	Primary          bool     `protobuf:"varint,525,opt,name=primary,proto3" json:"primary,omitempty"`                                          // a ready node declares the app's marked functions and actors
+	SchedulesWarning string   `protobuf:"bytes,526,opt,name=schedules_warning,json=schedulesWarning,proto3" json:"schedules_warning,omitempty"` // why other schedules were refused
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StoredVersions) Reset() {
@@ -6407,6 +6431,55 @@ func (x *StoredVersions) GetMissing() []string {
 	return nil
 }
 
+func (x *StoredVersions) GetQueues() []string {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *StoredVersions) GetNamed() []string {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *StoredVersions) GetSchedules() string {
+	if x != nil {
+		return x.Schedules
+	}
+	return ""
+}
+
+func (x *StoredVersions) GetBeatSuspended() bool {
+	if x != nil {
+		return x.BeatSuspended
+	}
+	return false
+}
+
+func (x *StoredVersions) GetApplied() string {
+	if x != nil {
+		return x.Applied
+	}
+	return ""
+}
+
+func (x *StoredVersions) GetPrimary() bool {
+	if x != nil {
+		return x.Primary
+	}
+	return false
+}
+
+func (x *StoredVersions) GetSchedulesWarning() string {
+	if x != nil {
+		return x.SchedulesWarning
+	}
+	return ""
+}
+
 type StoredVersion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          *Code                  `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"` // its commit is the version
@@ -6418,6 +6491,8 @@ type StoredVersion struct {
 	Conflict      string                 `protobuf:"bytes,7,opt,name=conflict,proto3" json:"conflict,omitempty"`                 // why its manifest could not be applied; its next node tries again
 	NoCanary      string                 `protobuf:"bytes,8,opt,name=no_canary,json=noCanary,proto3" json:"no_canary,omitempty"` // why it cannot run as a canary
 	Rejection     string                 `protobuf:"bytes,9,opt,name=rejection,proto3" json:"rejection,omitempty"`               // why its canary was rejected
+	Settings      string                 `protobuf:"bytes,520,opt,name=settings,proto3" json:"settings,omitempty"`               // as in NodeDeclaration, of the stored manifest
+	Project       string                 `protobuf:"bytes,521,opt,name=project,proto3" json:"project,omitempty"`                 // as in ExternalCode
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6511,6 +6586,20 @@ func (x *StoredVersion) GetNoCanary() string {
 func (x *StoredVersion) GetRejection() string {
 	if x != nil {
 		return x.Rejection
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetSettings() string {
+	if x != nil {
+		return x.Settings
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetProject() string {
+	if x != nil {
+		return x.Project
 	}
 	return ""
 }
@@ -8695,7 +8784,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"SinksQuery\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\tR\x04sink\"\x0e\n" +
 	"\fWaitingQuery\"\x0f\n" +
-	"\rBacklogsQuery\"\xd0\x02\n" +
+	"\rBacklogsQuery\"\x95\x03\n" +
 	"\aBacklog\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -8706,7 +8795,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x0foldest_runnable\x18\a \x01(\x03R\x0eoldestRunnable\x12\x17\n" +
 	"\x06shared\x18\xf4\x03 \x01(\x03R\x06shared\x12&\n" +
 	"\x0erunnable_alone\x18\xf5\x03 \x01(\x03R\rrunnableAlone\x12(\n" +
-	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\"\x10\n" +
+	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\x12)\n" +
+	"\x06queues\x18\x88\x04 \x03(\v2\x10.flow.v1.BacklogR\x06queues\x12\x18\n" +
+	"\ano_node\x18\x89\x04 \x01(\bR\x06noNode\"\x10\n" +
 	"\x0eStandingsQuery\"\x80\x01\n" +
 	"\bStanding\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
@@ -9110,13 +9201,20 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\"b\n" +
 	"\fPreviousCode\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xb3\x01\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\x8e\x03\n" +
 	"\x0eStoredVersions\x122\n" +
 	"\bversions\x18\x01 \x03(\v2\x16.flow.v1.StoredVersionR\bversions\x12!\n" +
 	"\fvacant_since\x18\x02 \x01(\x03R\vvacantSince\x12\x1c\n" +
 	"\trequested\x18\x03 \x01(\tR\trequested\x12\x12\n" +
 	"\x04live\x18\x04 \x03(\tR\x04live\x12\x18\n" +
-	"\amissing\x18\x05 \x03(\tR\amissing\"\x96\x02\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\x12\x17\n" +
+	"\x06queues\x18\x88\x04 \x03(\tR\x06queues\x12\x15\n" +
+	"\x05named\x18\x89\x04 \x03(\tR\x05named\x12\x1d\n" +
+	"\tschedules\x18\x8a\x04 \x01(\tR\tschedules\x12&\n" +
+	"\x0ebeat_suspended\x18\x8b\x04 \x01(\bR\rbeatSuspended\x12\x19\n" +
+	"\aapplied\x18\x8c\x04 \x01(\tR\aapplied\x12\x19\n" +
+	"\aprimary\x18\x8d\x04 \x01(\bR\aprimary\x12,\n" +
+	"\x11schedules_warning\x18\x8e\x04 \x01(\tR\x10schedulesWarning\"\xce\x02\n" +
 	"\rStoredVersion\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x18\n" +
 	"\aarrived\x18\x02 \x01(\x03R\aarrived\x12#\n" +
@@ -9126,7 +9224,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\awarning\x18\x06 \x01(\tR\awarning\x12\x1a\n" +
 	"\bconflict\x18\a \x01(\tR\bconflict\x12\x1b\n" +
 	"\tno_canary\x18\b \x01(\tR\bnoCanary\x12\x1c\n" +
-	"\trejection\x18\t \x01(\tR\trejection\"\xc2\x01\n" +
+	"\trejection\x18\t \x01(\tR\trejection\x12\x1b\n" +
+	"\bsettings\x18\x88\x04 \x01(\tR\bsettings\x12\x19\n" +
+	"\aproject\x18\x89\x04 \x01(\tR\aproject\"\xc2\x01\n" +
 	"\bMapQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
@@ -9524,105 +9624,106 @@ var file_messages_peer_proto_depIdxs = []int32{
 	90,  // 43: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
 	125, // 44: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
 	117, // 45: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	126, // 46: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	113, // 47: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	114, // 48: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	127, // 49: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	128, // 50: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	115, // 51: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 52: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 53: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	129, // 54: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	130, // 55: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	131, // 56: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	38,  // 57: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	39,  // 58: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	132, // 59: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 60: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	133, // 61: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 62: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 63: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	134, // 64: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	135, // 65: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	136, // 66: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	137, // 67: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	138, // 68: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	139, // 69: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 70: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 71: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	140, // 72: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	141, // 73: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	142, // 74: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	143, // 75: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	116, // 76: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	91,  // 77: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	88,  // 78: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	34,  // 79: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
-	35,  // 80: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	37,  // 81: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	144, // 82: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	145, // 83: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	70,  // 84: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	74,  // 85: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	76,  // 86: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 87: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	146, // 88: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	147, // 89: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	106, // 90: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	148, // 91: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	93,  // 92: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	112, // 93: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	149, // 94: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	150, // 95: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	151, // 96: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	36,  // 97: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	131, // 98: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	131, // 99: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	131, // 100: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	152, // 101: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	48,  // 102: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	48,  // 103: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	153, // 104: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	131, // 105: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	55,  // 106: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	154, // 107: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	155, // 108: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	156, // 109: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	71,  // 110: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	72,  // 111: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	157, // 112: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	157, // 113: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	128, // 114: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	158, // 115: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	158, // 116: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	159, // 117: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	160, // 118: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	82,  // 119: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	159, // 120: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	161, // 121: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	162, // 122: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	86,  // 123: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	159, // 124: flow.v1.Pin.code:type_name -> flow.v1.Code
-	163, // 125: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	96,  // 126: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	96,  // 127: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	155, // 128: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	164, // 129: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	165, // 130: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	100, // 131: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	164, // 132: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	99,  // 133: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	164, // 134: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	164, // 135: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	164, // 136: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	166, // 137: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	167, // 138: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 139: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	140, // [140:140] is the sub-list for method output_type
-	140, // [140:140] is the sub-list for method input_type
-	140, // [140:140] is the sub-list for extension type_name
-	140, // [140:140] is the sub-list for extension extendee
-	0,   // [0:140] is the sub-list for field type_name
+	9,   // 46: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
+	126, // 47: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	113, // 48: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	114, // 49: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	127, // 50: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	128, // 51: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	115, // 52: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 53: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 54: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	129, // 55: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	130, // 56: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	131, // 57: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	38,  // 58: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	39,  // 59: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	132, // 60: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 61: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	133, // 62: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 63: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 64: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	134, // 65: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	135, // 66: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	136, // 67: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	137, // 68: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	138, // 69: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	139, // 70: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 71: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 72: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	140, // 73: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	141, // 74: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	142, // 75: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	143, // 76: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	116, // 77: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	91,  // 78: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	88,  // 79: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	34,  // 80: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	35,  // 81: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	37,  // 82: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	144, // 83: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	145, // 84: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	70,  // 85: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	74,  // 86: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	76,  // 87: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 88: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	146, // 89: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	147, // 90: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	106, // 91: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	148, // 92: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	93,  // 93: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	112, // 94: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	149, // 95: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	150, // 96: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	151, // 97: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	36,  // 98: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	131, // 99: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	131, // 100: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	131, // 101: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	152, // 102: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	48,  // 103: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	48,  // 104: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	153, // 105: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	131, // 106: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	55,  // 107: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	154, // 108: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	155, // 109: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	156, // 110: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	71,  // 111: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	72,  // 112: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	157, // 113: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	157, // 114: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	128, // 115: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	158, // 116: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	158, // 117: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	159, // 118: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	160, // 119: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	82,  // 120: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	159, // 121: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	161, // 122: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	162, // 123: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	86,  // 124: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	159, // 125: flow.v1.Pin.code:type_name -> flow.v1.Code
+	163, // 126: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	96,  // 127: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	96,  // 128: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	155, // 129: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	164, // 130: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	165, // 131: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	100, // 132: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	164, // 133: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	99,  // 134: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	164, // 135: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	164, // 136: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	164, // 137: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	166, // 138: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	167, // 139: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 140: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	141, // [141:141] is the sub-list for method output_type
+	141, // [141:141] is the sub-list for method input_type
+	141, // [141:141] is the sub-list for extension type_name
+	141, // [141:141] is the sub-list for extension extendee
+	0,   // [0:141] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }

@@ -1139,6 +1139,25 @@ export interface ExternalCode {
   revision?: string;
   refusal?: string;
   inProcess?: boolean;
+  source?: VersionSource;
+  project?: string;
+  defaultName?: boolean;
+  declaration?: NodeDeclaration;
+}
+
+export interface VersionSource {
+  hash?: string;
+  edition?: number;
+  concurrency?: number;
+}
+
+export interface NodeDeclaration {
+  settings?: string;
+  schedules?: string;
+  queues?: string[];
+  secondary?: boolean;
+  since?: string;
+  assumed?: boolean;
 }
 
 export interface Agent {
@@ -2870,6 +2889,16 @@ export interface ProcessorDemand {
   shared?: string;
   advice?: string;
   slotsExhausted?: boolean;
+  queues?: QueueDemand[];
+}
+
+export interface QueueDemand {
+  queue?: string;
+  runnable?: string;
+  running?: string;
+  wanted?: number;
+  demand?: Record<string, number>;
+  noNode?: boolean;
 }
 
 export interface SchedulerDemand {
