@@ -192,6 +192,151 @@ func (x *GetEditionResponse) GetProjectEdition() uint32 {
 	return 0
 }
 
+type ExpectSocketRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name, including its app's prefix.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The kind of app: `celery`, or `python` for both Python and Django apps.
+	App string `protobuf:"bytes,2,opt,name=app,proto3" json:"app,omitempty"`
+	// For Celery, the start of the socket's name that consists of the app's prefix and the queue.
+	Queue string `protobuf:"bytes,3,opt,name=queue,proto3" json:"queue,omitempty"`
+	// Whether the function is durable.
+	Durable bool `protobuf:"varint,4,opt,name=durable,proto3" json:"durable,omitempty"`
+	// The edition of the function's project, if the caller knows it. It is used only if the processor
+	// has no code yet.
+	Edition       uint32 `protobuf:"varint,5,opt,name=edition,proto3" json:"edition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectSocketRequest) Reset() {
+	*x = ExpectSocketRequest{}
+	mi := &file_messages_api_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectSocketRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectSocketRequest) ProtoMessage() {}
+
+func (x *ExpectSocketRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectSocketRequest.ProtoReflect.Descriptor instead.
+func (*ExpectSocketRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ExpectSocketRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *ExpectSocketRequest) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *ExpectSocketRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ExpectSocketRequest) GetDurable() bool {
+	if x != nil {
+		return x.Durable
+	}
+	return false
+}
+
+func (x *ExpectSocketRequest) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
+type ExpectSocketResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's ID. Send the calls to this ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The processor's name. Empty if the socket has been declared in the meantime.
+	Processor string `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"`
+	// When the calls become dead letters, in Unix microseconds. 0 if the socket has been declared.
+	Until         int64 `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectSocketResponse) Reset() {
+	*x = ExpectSocketResponse{}
+	mi := &file_messages_api_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectSocketResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectSocketResponse) ProtoMessage() {}
+
+func (x *ExpectSocketResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectSocketResponse.ProtoReflect.Descriptor instead.
+func (*ExpectSocketResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ExpectSocketResponse) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ExpectSocketResponse) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ExpectSocketResponse) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type EvaluateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The CEL expression. To list the variables without evaluating anything, leave it empty.
@@ -217,7 +362,7 @@ type EvaluateRequest struct {
 
 func (x *EvaluateRequest) Reset() {
 	*x = EvaluateRequest{}
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -229,7 +374,7 @@ func (x *EvaluateRequest) String() string {
 func (*EvaluateRequest) ProtoMessage() {}
 
 func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[2]
+	mi := &file_messages_api_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -242,7 +387,7 @@ func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateRequest.ProtoReflect.Descriptor instead.
 func (*EvaluateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{2}
+	return file_messages_api_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EvaluateRequest) GetExpression() string {
@@ -308,7 +453,7 @@ type EvaluateResponse struct {
 
 func (x *EvaluateResponse) Reset() {
 	*x = EvaluateResponse{}
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +465,7 @@ func (x *EvaluateResponse) String() string {
 func (*EvaluateResponse) ProtoMessage() {}
 
 func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[3]
+	mi := &file_messages_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +478,7 @@ func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateResponse.ProtoReflect.Descriptor instead.
 func (*EvaluateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{3}
+	return file_messages_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *EvaluateResponse) GetValue() string {
@@ -388,7 +533,7 @@ type ConvertRequest struct {
 
 func (x *ConvertRequest) Reset() {
 	*x = ConvertRequest{}
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +545,7 @@ func (x *ConvertRequest) String() string {
 func (*ConvertRequest) ProtoMessage() {}
 
 func (x *ConvertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[4]
+	mi := &file_messages_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +558,7 @@ func (x *ConvertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertRequest.ProtoReflect.Descriptor instead.
 func (*ConvertRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{4}
+	return file_messages_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConvertRequest) GetText() string {
@@ -435,7 +580,7 @@ type ConvertResponse struct {
 
 func (x *ConvertResponse) Reset() {
 	*x = ConvertResponse{}
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +592,7 @@ func (x *ConvertResponse) String() string {
 func (*ConvertResponse) ProtoMessage() {}
 
 func (x *ConvertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[5]
+	mi := &file_messages_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +605,7 @@ func (x *ConvertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertResponse.ProtoReflect.Descriptor instead.
 func (*ConvertResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{5}
+	return file_messages_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ConvertResponse) GetJson() string {
@@ -491,7 +636,7 @@ type GetWorkflowRequest struct {
 
 func (x *GetWorkflowRequest) Reset() {
 	*x = GetWorkflowRequest{}
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -503,7 +648,7 @@ func (x *GetWorkflowRequest) String() string {
 func (*GetWorkflowRequest) ProtoMessage() {}
 
 func (x *GetWorkflowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[6]
+	mi := &file_messages_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -516,7 +661,7 @@ func (x *GetWorkflowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWorkflowRequest.ProtoReflect.Descriptor instead.
 func (*GetWorkflowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{6}
+	return file_messages_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetWorkflowRequest) GetId() string {
@@ -557,7 +702,7 @@ type WorkflowInfo struct {
 
 func (x *WorkflowInfo) Reset() {
 	*x = WorkflowInfo{}
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +714,7 @@ func (x *WorkflowInfo) String() string {
 func (*WorkflowInfo) ProtoMessage() {}
 
 func (x *WorkflowInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[7]
+	mi := &file_messages_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +727,7 @@ func (x *WorkflowInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowInfo.ProtoReflect.Descriptor instead.
 func (*WorkflowInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{7}
+	return file_messages_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WorkflowInfo) GetCall() *CallInfo {
@@ -641,7 +786,7 @@ type PartInfo struct {
 
 func (x *PartInfo) Reset() {
 	*x = PartInfo{}
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -653,7 +798,7 @@ func (x *PartInfo) String() string {
 func (*PartInfo) ProtoMessage() {}
 
 func (x *PartInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[8]
+	mi := &file_messages_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -666,7 +811,7 @@ func (x *PartInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartInfo.ProtoReflect.Descriptor instead.
 func (*PartInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{8}
+	return file_messages_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PartInfo) GetPath() string {
@@ -734,7 +879,7 @@ type QuestionRequest struct {
 
 func (x *QuestionRequest) Reset() {
 	*x = QuestionRequest{}
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +891,7 @@ func (x *QuestionRequest) String() string {
 func (*QuestionRequest) ProtoMessage() {}
 
 func (x *QuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[9]
+	mi := &file_messages_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +904,7 @@ func (x *QuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuestionRequest.ProtoReflect.Descriptor instead.
 func (*QuestionRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{9}
+	return file_messages_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *QuestionRequest) GetId() string {
@@ -802,7 +947,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +959,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[10]
+	mi := &file_messages_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +972,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{10}
+	return file_messages_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Question) GetValue() string {
@@ -858,7 +1003,7 @@ type MembersRequest struct {
 
 func (x *MembersRequest) Reset() {
 	*x = MembersRequest{}
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +1015,7 @@ func (x *MembersRequest) String() string {
 func (*MembersRequest) ProtoMessage() {}
 
 func (x *MembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[11]
+	mi := &file_messages_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +1028,7 @@ func (x *MembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
 func (*MembersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{11}
+	return file_messages_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MembersRequest) GetId() string {
@@ -918,7 +1063,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1075,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[12]
+	mi := &file_messages_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1088,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{12}
+	return file_messages_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MembersResponse) GetMembers() []*ListMember {
@@ -973,7 +1118,7 @@ type ListMember struct {
 
 func (x *ListMember) Reset() {
 	*x = ListMember{}
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1130,7 @@ func (x *ListMember) String() string {
 func (*ListMember) ProtoMessage() {}
 
 func (x *ListMember) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[13]
+	mi := &file_messages_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1143,7 @@ func (x *ListMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMember.ProtoReflect.Descriptor instead.
 func (*ListMember) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{13}
+	return file_messages_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListMember) GetIndex() uint32 {
@@ -1039,7 +1184,7 @@ type RerunRequest struct {
 
 func (x *RerunRequest) Reset() {
 	*x = RerunRequest{}
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1196,7 @@ func (x *RerunRequest) String() string {
 func (*RerunRequest) ProtoMessage() {}
 
 func (x *RerunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[14]
+	mi := &file_messages_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1209,7 @@ func (x *RerunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunRequest.ProtoReflect.Descriptor instead.
 func (*RerunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{14}
+	return file_messages_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RerunRequest) GetId() string {
@@ -1127,7 +1272,7 @@ type SteerRequest struct {
 
 func (x *SteerRequest) Reset() {
 	*x = SteerRequest{}
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +1284,7 @@ func (x *SteerRequest) String() string {
 func (*SteerRequest) ProtoMessage() {}
 
 func (x *SteerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[15]
+	mi := &file_messages_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +1297,7 @@ func (x *SteerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SteerRequest.ProtoReflect.Descriptor instead.
 func (*SteerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{15}
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SteerRequest) GetId() string {
@@ -1192,7 +1337,7 @@ type AnswerRequest struct {
 
 func (x *AnswerRequest) Reset() {
 	*x = AnswerRequest{}
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1349,7 @@ func (x *AnswerRequest) String() string {
 func (*AnswerRequest) ProtoMessage() {}
 
 func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[16]
+	mi := &file_messages_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1362,7 @@ func (x *AnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerRequest.ProtoReflect.Descriptor instead.
 func (*AnswerRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{16}
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AnswerRequest) GetId() string {
@@ -1301,7 +1446,7 @@ type AnswerSocketRequest struct {
 
 func (x *AnswerSocketRequest) Reset() {
 	*x = AnswerSocketRequest{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1313,7 +1458,7 @@ func (x *AnswerSocketRequest) String() string {
 func (*AnswerSocketRequest) ProtoMessage() {}
 
 func (x *AnswerSocketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1326,7 +1471,7 @@ func (x *AnswerSocketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSocketRequest.ProtoReflect.Descriptor instead.
 func (*AnswerSocketRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AnswerSocketRequest) GetSocket() string {
@@ -1402,7 +1547,7 @@ type AnswerSocketResponse struct {
 
 func (x *AnswerSocketResponse) Reset() {
 	*x = AnswerSocketResponse{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1559,7 @@ func (x *AnswerSocketResponse) String() string {
 func (*AnswerSocketResponse) ProtoMessage() {}
 
 func (x *AnswerSocketResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1572,7 @@ func (x *AnswerSocketResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSocketResponse.ProtoReflect.Descriptor instead.
 func (*AnswerSocketResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AnswerSocketResponse) GetPosition() *Position {
@@ -1445,7 +1590,7 @@ type GetDemandRequest struct {
 
 func (x *GetDemandRequest) Reset() {
 	*x = GetDemandRequest{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1602,7 @@ func (x *GetDemandRequest) String() string {
 func (*GetDemandRequest) ProtoMessage() {}
 
 func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1615,7 @@ func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDemandRequest.ProtoReflect.Descriptor instead.
 func (*GetDemandRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
 }
 
 // What the processors and schedulers need, as measured within the last few seconds.
@@ -1486,7 +1631,7 @@ type DemandReport struct {
 
 func (x *DemandReport) Reset() {
 	*x = DemandReport{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1643,7 @@ func (x *DemandReport) String() string {
 func (*DemandReport) ProtoMessage() {}
 
 func (x *DemandReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1656,7 @@ func (x *DemandReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemandReport.ProtoReflect.Descriptor instead.
 func (*DemandReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DemandReport) GetProcessors() []*ProcessorDemand {
@@ -1571,7 +1716,7 @@ type ProcessorDemand struct {
 
 func (x *ProcessorDemand) Reset() {
 	*x = ProcessorDemand{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1728,7 @@ func (x *ProcessorDemand) String() string {
 func (*ProcessorDemand) ProtoMessage() {}
 
 func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1741,7 @@ func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessorDemand.ProtoReflect.Descriptor instead.
 func (*ProcessorDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ProcessorDemand) GetProcessor() string {
@@ -1725,7 +1870,7 @@ type QueueDemand struct {
 
 func (x *QueueDemand) Reset() {
 	*x = QueueDemand{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1882,7 @@ func (x *QueueDemand) String() string {
 func (*QueueDemand) ProtoMessage() {}
 
 func (x *QueueDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +1895,7 @@ func (x *QueueDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueDemand.ProtoReflect.Descriptor instead.
 func (*QueueDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *QueueDemand) GetQueue() string {
@@ -1814,7 +1959,7 @@ type SchedulerDemand struct {
 
 func (x *SchedulerDemand) Reset() {
 	*x = SchedulerDemand{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1971,7 @@ func (x *SchedulerDemand) String() string {
 func (*SchedulerDemand) ProtoMessage() {}
 
 func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1984,7 @@ func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulerDemand.ProtoReflect.Descriptor instead.
 func (*SchedulerDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SchedulerDemand) GetScheduler() string {
@@ -1893,7 +2038,7 @@ type QueryMetricsRequest struct {
 
 func (x *QueryMetricsRequest) Reset() {
 	*x = QueryMetricsRequest{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +2050,7 @@ func (x *QueryMetricsRequest) String() string {
 func (*QueryMetricsRequest) ProtoMessage() {}
 
 func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +2063,7 @@ func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMetricsRequest.ProtoReflect.Descriptor instead.
 func (*QueryMetricsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *QueryMetricsRequest) GetSockets() []string {
@@ -1983,7 +2128,7 @@ type MetricsReport struct {
 
 func (x *MetricsReport) Reset() {
 	*x = MetricsReport{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2140,7 @@ func (x *MetricsReport) String() string {
 func (*MetricsReport) ProtoMessage() {}
 
 func (x *MetricsReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2153,7 @@ func (x *MetricsReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsReport.ProtoReflect.Descriptor instead.
 func (*MetricsReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MetricsReport) GetSeries() []*MetricSeries {
@@ -2067,7 +2212,7 @@ type MetricSeries struct {
 
 func (x *MetricSeries) Reset() {
 	*x = MetricSeries{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2224,7 @@ func (x *MetricSeries) String() string {
 func (*MetricSeries) ProtoMessage() {}
 
 func (x *MetricSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2237,7 @@ func (x *MetricSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricSeries.ProtoReflect.Descriptor instead.
 func (*MetricSeries) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MetricSeries) GetSocket() string {
@@ -2150,7 +2295,7 @@ type StepMetrics struct {
 
 func (x *StepMetrics) Reset() {
 	*x = StepMetrics{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2162,7 +2307,7 @@ func (x *StepMetrics) String() string {
 func (*StepMetrics) ProtoMessage() {}
 
 func (x *StepMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2175,7 +2320,7 @@ func (x *StepMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepMetrics.ProtoReflect.Descriptor instead.
 func (*StepMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StepMetrics) GetName() string {
@@ -2215,7 +2360,7 @@ type MetricPoint struct {
 
 func (x *MetricPoint) Reset() {
 	*x = MetricPoint{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2372,7 @@ func (x *MetricPoint) String() string {
 func (*MetricPoint) ProtoMessage() {}
 
 func (x *MetricPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2385,7 @@ func (x *MetricPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricPoint.ProtoReflect.Descriptor instead.
 func (*MetricPoint) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MetricPoint) GetAt() int64 {
@@ -2315,7 +2460,7 @@ type Latency struct {
 
 func (x *Latency) Reset() {
 	*x = Latency{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2327,7 +2472,7 @@ func (x *Latency) String() string {
 func (*Latency) ProtoMessage() {}
 
 func (x *Latency) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2340,7 +2485,7 @@ func (x *Latency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Latency.ProtoReflect.Descriptor instead.
 func (*Latency) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Latency) GetCount() int64 {
@@ -2398,7 +2543,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2555,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2568,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetHealthRequest) GetSockets() []string {
@@ -2453,13 +2598,15 @@ type HealthReport struct {
 	Warnings []*SocketWarning `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The number of warnings, including any that were omitted.
 	TotalWarnings int32 `protobuf:"varint,5,opt,name=total_warnings,json=totalWarnings,proto3" json:"total_warnings,omitempty"`
+	// The processors and queues whose runnable calls have had no external node for over a minute.
+	Unserved      []*UnservedQueue `protobuf:"bytes,6,rep,name=unserved,proto3" json:"unserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HealthReport) Reset() {
 	*x = HealthReport{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2618,7 @@ func (x *HealthReport) String() string {
 func (*HealthReport) ProtoMessage() {}
 
 func (x *HealthReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2631,7 @@ func (x *HealthReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthReport.ProtoReflect.Descriptor instead.
 func (*HealthReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HealthReport) GetSockets() []*SocketHealth {
@@ -2522,6 +2669,95 @@ func (x *HealthReport) GetTotalWarnings() int32 {
 	return 0
 }
 
+func (x *HealthReport) GetUnserved() []*UnservedQueue {
+	if x != nil {
+		return x.Unserved
+	}
+	return nil
+}
+
+// Calls that could run, but for which no external node is ready.
+type UnservedQueue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The Celery queue. Empty for other kinds of app.
+	Queue string `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
+	// The number of queued calls.
+	Queued int64 `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`
+	// How long the calls have had no node, in microseconds.
+	Wait int64 `protobuf:"varint,4,opt,name=wait,proto3" json:"wait,omitempty"`
+	// The name of the last node, if it was lost. Empty if it was stopped, or if there never was one.
+	LostNode      string `protobuf:"bytes,5,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnservedQueue) Reset() {
+	*x = UnservedQueue{}
+	mi := &file_messages_api_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnservedQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnservedQueue) ProtoMessage() {}
+
+func (x *UnservedQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnservedQueue.ProtoReflect.Descriptor instead.
+func (*UnservedQueue) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *UnservedQueue) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *UnservedQueue) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *UnservedQueue) GetQueued() int64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
+func (x *UnservedQueue) GetWait() int64 {
+	if x != nil {
+		return x.Wait
+	}
+	return 0
+}
+
+func (x *UnservedQueue) GetLostNode() string {
+	if x != nil {
+		return x.LostNode
+	}
+	return ""
+}
+
 type SocketHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name.
@@ -2544,7 +2780,7 @@ type SocketHealth struct {
 
 func (x *SocketHealth) Reset() {
 	*x = SocketHealth{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2792,7 @@ func (x *SocketHealth) String() string {
 func (*SocketHealth) ProtoMessage() {}
 
 func (x *SocketHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2805,7 @@ func (x *SocketHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketHealth.ProtoReflect.Descriptor instead.
 func (*SocketHealth) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SocketHealth) GetSocket() string {
@@ -2633,17 +2869,19 @@ type SocketWarning struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	// One of `retrying`, `blocked`, `stalled` or `paused`.
+	// One of `retrying`, `blocked`, `stalled`, `paused`, `expected` or `node_loss`.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The problem, as a phrase for people to read.
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// For `node_loss`, the ID of the call that has lost the most nodes.
+	Call          string `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SocketWarning) Reset() {
 	*x = SocketWarning{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2893,7 @@ func (x *SocketWarning) String() string {
 func (*SocketWarning) ProtoMessage() {}
 
 func (x *SocketWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2906,7 @@ func (x *SocketWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketWarning.ProtoReflect.Descriptor instead.
 func (*SocketWarning) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SocketWarning) GetSocket() string {
@@ -2692,6 +2930,13 @@ func (x *SocketWarning) GetReason() string {
 	return ""
 }
 
+func (x *SocketWarning) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
 type ListMailboxesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name or ID. For an actor class, use the socket of any method, because all methods
@@ -2709,7 +2954,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2966,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2979,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2776,7 +3021,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +3033,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +3046,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2853,7 +3098,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2865,7 +3110,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2878,7 +3123,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2990,7 +3235,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3002,7 +3247,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3015,7 +3260,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -3081,7 +3326,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3093,7 +3338,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,7 +3351,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -3160,7 +3405,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3172,7 +3417,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3185,7 +3430,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -3236,7 +3481,7 @@ type IndexInfo struct {
 
 func (x *IndexInfo) Reset() {
 	*x = IndexInfo{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3248,7 +3493,7 @@ func (x *IndexInfo) String() string {
 func (*IndexInfo) ProtoMessage() {}
 
 func (x *IndexInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3261,7 +3506,7 @@ func (x *IndexInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexInfo.ProtoReflect.Descriptor instead.
 func (*IndexInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *IndexInfo) GetAttribute() string {
@@ -3327,7 +3572,7 @@ type ActorFilter struct {
 
 func (x *ActorFilter) Reset() {
 	*x = ActorFilter{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3339,7 +3584,7 @@ func (x *ActorFilter) String() string {
 func (*ActorFilter) ProtoMessage() {}
 
 func (x *ActorFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3352,7 +3597,7 @@ func (x *ActorFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorFilter.ProtoReflect.Descriptor instead.
 func (*ActorFilter) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ActorFilter) GetAttribute() string {
@@ -3419,7 +3664,7 @@ type FindActorsRequest struct {
 
 func (x *FindActorsRequest) Reset() {
 	*x = FindActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3431,7 +3676,7 @@ func (x *FindActorsRequest) String() string {
 func (*FindActorsRequest) ProtoMessage() {}
 
 func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3444,7 +3689,7 @@ func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindActorsRequest.ProtoReflect.Descriptor instead.
 func (*FindActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FindActorsRequest) GetClass() string {
@@ -3506,7 +3751,7 @@ type PruneIndexesRequest struct {
 
 func (x *PruneIndexesRequest) Reset() {
 	*x = PruneIndexesRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3518,7 +3763,7 @@ func (x *PruneIndexesRequest) String() string {
 func (*PruneIndexesRequest) ProtoMessage() {}
 
 func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3531,7 +3776,7 @@ func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesRequest.ProtoReflect.Descriptor instead.
 func (*PruneIndexesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PruneIndexesRequest) GetProcessor() string {
@@ -3551,7 +3796,7 @@ type PruneIndexesResponse struct {
 
 func (x *PruneIndexesResponse) Reset() {
 	*x = PruneIndexesResponse{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3563,7 +3808,7 @@ func (x *PruneIndexesResponse) String() string {
 func (*PruneIndexesResponse) ProtoMessage() {}
 
 func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3821,7 @@ func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesResponse.ProtoReflect.Descriptor instead.
 func (*PruneIndexesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PruneIndexesResponse) GetDropped() []string {
@@ -3597,7 +3842,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3609,7 +3854,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +3867,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -3652,7 +3897,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3909,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3922,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -3717,7 +3962,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3729,7 +3974,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3742,7 +3987,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -3785,7 +4030,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +4042,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +4055,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -3840,7 +4085,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +4097,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +4110,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Notification) GetValue() string {
@@ -3910,7 +4155,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +4167,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4180,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -4001,7 +4246,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4258,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4271,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -4082,7 +4327,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4094,7 +4339,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4107,7 +4352,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -4210,7 +4455,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4222,7 +4467,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4235,7 +4480,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -4281,7 +4526,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4538,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4551,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -4343,7 +4588,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4600,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4613,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -4414,7 +4659,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4426,7 +4671,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4439,7 +4684,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -4502,7 +4747,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4759,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4772,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -4570,7 +4815,7 @@ type RepairCallsRequest struct {
 
 func (x *RepairCallsRequest) Reset() {
 	*x = RepairCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +4827,7 @@ func (x *RepairCallsRequest) String() string {
 func (*RepairCallsRequest) ProtoMessage() {}
 
 func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +4840,7 @@ func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
 func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RepairCallsRequest) GetIds() []string {
@@ -4671,7 +4916,7 @@ type RepairCallsResponse struct {
 
 func (x *RepairCallsResponse) Reset() {
 	*x = RepairCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4683,7 +4928,7 @@ func (x *RepairCallsResponse) String() string {
 func (*RepairCallsResponse) ProtoMessage() {}
 
 func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4696,7 +4941,7 @@ func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
 func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
@@ -4758,7 +5003,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4770,7 +5015,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4783,7 +5028,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -4948,7 +5193,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4960,7 +5205,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4973,7 +5218,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -5044,7 +5289,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5056,7 +5301,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5069,7 +5314,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -5201,7 +5446,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5213,7 +5458,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5226,7 +5471,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -5261,7 +5506,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5273,7 +5518,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5286,7 +5531,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -5352,7 +5597,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5364,7 +5609,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5377,7 +5622,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -5422,7 +5667,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5434,7 +5679,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5447,7 +5692,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -5485,7 +5730,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5497,7 +5742,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5510,7 +5755,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -5546,7 +5791,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5558,7 +5803,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5571,7 +5816,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -5637,7 +5882,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5649,7 +5894,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5662,7 +5907,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -5810,7 +6055,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5822,7 +6067,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5835,7 +6080,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -5918,7 +6163,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5930,7 +6175,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5943,7 +6188,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -6061,7 +6306,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6073,7 +6318,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6086,7 +6331,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -6137,7 +6382,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6394,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6407,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -6200,7 +6445,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6212,7 +6457,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6225,7 +6470,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -6259,7 +6504,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6271,7 +6516,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6284,7 +6529,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -6320,7 +6565,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6332,7 +6577,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6345,7 +6590,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SendResult) GetId() string {
@@ -6401,7 +6646,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6413,7 +6658,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6426,7 +6671,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -6458,7 +6703,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6470,7 +6715,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6483,7 +6728,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WaitItem) GetId() string {
@@ -6517,7 +6762,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6529,7 +6774,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6542,7 +6787,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -6566,7 +6811,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6578,7 +6823,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6591,7 +6836,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -6639,7 +6884,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6651,7 +6896,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6664,7 +6909,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -6737,7 +6982,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6749,7 +6994,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6762,7 +7007,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -6805,7 +7050,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6817,7 +7062,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6830,7 +7075,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -6862,7 +7107,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6874,7 +7119,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6887,7 +7132,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -6931,7 +7176,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6943,7 +7188,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6956,7 +7201,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -7016,7 +7261,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7028,7 +7273,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7041,7 +7286,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Gate) GetSocket() string {
@@ -7119,7 +7364,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7131,7 +7376,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7144,7 +7389,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -7194,7 +7439,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7206,7 +7451,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7219,7 +7464,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -7255,7 +7500,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7267,7 +7512,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7280,7 +7525,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -7328,7 +7573,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7340,7 +7585,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7353,7 +7598,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -7384,7 +7629,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7396,7 +7641,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7409,7 +7654,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -7461,7 +7706,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7473,7 +7718,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7486,7 +7731,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -7529,7 +7774,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7541,7 +7786,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7554,7 +7799,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -7602,7 +7847,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7614,7 +7859,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7627,7 +7872,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -7651,7 +7896,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7663,7 +7908,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7676,7 +7921,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -7711,7 +7956,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7723,7 +7968,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7736,7 +7981,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -7777,7 +8022,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7789,7 +8034,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7802,7 +8047,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -7866,7 +8111,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7878,7 +8123,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7891,7 +8136,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -7919,7 +8164,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7931,7 +8176,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7944,7 +8189,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -8001,7 +8246,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8013,7 +8258,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8026,7 +8271,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -8151,7 +8396,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8163,7 +8408,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8176,7 +8421,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -8200,7 +8445,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8212,7 +8457,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8225,7 +8470,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8388,7 +8633,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8400,7 +8645,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8413,7 +8658,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallInfo) GetId() string {
@@ -8862,7 +9107,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8874,7 +9119,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8887,7 +9132,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -8936,7 +9181,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8948,7 +9193,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8961,7 +9206,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -8999,7 +9244,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9011,7 +9256,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9024,7 +9269,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -9071,7 +9316,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9083,7 +9328,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9096,7 +9341,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -9117,7 +9362,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9129,7 +9374,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9142,7 +9387,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -9175,7 +9420,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9187,7 +9432,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9200,7 +9445,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -9241,7 +9486,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9253,7 +9498,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9266,7 +9511,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -9288,7 +9533,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9300,7 +9545,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9313,7 +9558,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -9344,7 +9589,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9356,7 +9601,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9369,7 +9614,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9403,7 +9648,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9415,7 +9660,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9428,7 +9673,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9455,7 +9700,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9467,7 +9712,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9480,7 +9725,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Redriven) GetId() string {
@@ -9521,7 +9766,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9533,7 +9778,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9546,7 +9791,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -9566,7 +9811,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9578,7 +9823,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9591,7 +9836,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -9662,7 +9907,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9674,7 +9919,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9687,7 +9932,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -9872,7 +10117,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9884,7 +10129,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9897,7 +10142,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Sight) GetOwner() string {
@@ -9956,7 +10201,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9968,7 +10213,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9981,7 +10226,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -10067,7 +10312,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10079,7 +10324,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10092,7 +10337,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -10218,7 +10463,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10230,7 +10475,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10243,7 +10488,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -10295,7 +10540,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10307,7 +10552,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10320,7 +10565,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -10371,7 +10616,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10383,7 +10628,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10396,7 +10641,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -10418,7 +10663,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10430,7 +10675,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10443,7 +10688,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -10469,7 +10714,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10481,7 +10726,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10494,7 +10739,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -10535,7 +10780,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10547,7 +10792,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10560,7 +10805,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -10649,7 +10894,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10661,7 +10906,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10674,7 +10919,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -10721,7 +10966,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10733,7 +10978,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10746,7 +10991,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -10819,7 +11064,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10831,7 +11076,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10844,7 +11089,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -10980,7 +11225,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10992,7 +11237,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11005,7 +11250,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -11089,7 +11334,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11101,7 +11346,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11114,7 +11359,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -11167,7 +11412,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11179,7 +11424,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11192,7 +11437,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -11244,7 +11489,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11256,7 +11501,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11269,7 +11514,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -11322,7 +11567,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11334,7 +11579,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11347,7 +11592,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -11379,7 +11624,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11391,7 +11636,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11404,7 +11649,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -11457,7 +11702,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11469,7 +11714,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11482,7 +11727,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Project) GetFile() string {
@@ -11547,7 +11792,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11559,7 +11804,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11572,7 +11817,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -11630,7 +11875,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11642,7 +11887,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11655,7 +11900,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -11701,7 +11946,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11713,7 +11958,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11726,7 +11971,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -11813,7 +12058,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11825,7 +12070,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11838,7 +12083,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -11874,7 +12119,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11886,7 +12131,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11899,7 +12144,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -11935,7 +12180,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11947,7 +12192,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11960,7 +12205,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -12010,7 +12255,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12022,7 +12267,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12035,7 +12280,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -12101,7 +12346,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12113,7 +12358,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12126,7 +12371,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -12308,7 +12553,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12320,7 +12565,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12333,7 +12578,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12441,7 +12686,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12453,7 +12698,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12466,7 +12711,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -12534,7 +12779,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12546,7 +12791,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12559,7 +12804,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -12709,7 +12954,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12721,7 +12966,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12734,7 +12979,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -12805,7 +13050,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12817,7 +13062,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12830,7 +13075,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -12876,7 +13121,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12888,7 +13133,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12901,7 +13146,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 type NetworkInfo struct {
@@ -12952,7 +13197,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12964,7 +13209,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12977,7 +13222,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -13154,7 +13399,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13166,7 +13411,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13179,7 +13424,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -13228,7 +13473,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13240,7 +13485,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13253,7 +13498,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -13327,7 +13572,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13339,7 +13584,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13352,7 +13597,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -13470,7 +13715,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13482,7 +13727,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13495,7 +13740,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -13516,7 +13761,7 @@ type Explanation struct {
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `socket_paused`, `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
-	// `disk_full`, `no_resource`, `quota`, `version` or `deadlock`.
+	// `disk_full`, `no_resource`, `quota`, `version`, `expected` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
@@ -13550,7 +13795,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13562,7 +13807,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13575,7 +13820,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Explanation) GetId() string {
@@ -13714,7 +13959,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13726,7 +13971,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13739,7 +13984,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -13801,7 +14046,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13813,7 +14058,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13826,7 +14071,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13939,7 +14184,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13951,7 +14196,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13964,7 +14209,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13991,7 +14236,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14003,7 +14248,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14016,7 +14261,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -14045,7 +14290,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14057,7 +14302,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14070,7 +14315,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -14116,7 +14361,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14128,7 +14373,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14141,7 +14386,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -14200,7 +14445,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14212,7 +14457,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14225,7 +14470,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -14268,7 +14513,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14280,7 +14525,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14293,7 +14538,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -14353,7 +14598,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14365,7 +14610,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14378,7 +14623,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -14415,7 +14660,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14427,7 +14672,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14440,7 +14685,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -14467,7 +14712,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14479,7 +14724,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14492,7 +14737,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -14530,7 +14775,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14542,7 +14787,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14555,7 +14800,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -14617,7 +14862,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14629,7 +14874,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14642,7 +14887,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -14696,7 +14941,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14708,7 +14953,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14721,7 +14966,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -14773,7 +15018,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14785,7 +15030,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14798,7 +15043,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -14880,7 +15125,7 @@ type ImportRequest struct {
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +15137,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +15150,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -14979,7 +15224,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14991,7 +15236,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15004,7 +15249,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -15068,7 +15313,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15080,7 +15325,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15093,7 +15338,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -15120,7 +15365,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15132,7 +15377,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15145,7 +15390,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -15163,7 +15408,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15175,7 +15420,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15188,7 +15433,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 type ResumeRequest struct {
@@ -15199,7 +15444,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15211,7 +15456,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15224,7 +15469,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 type FinishUpgradeRequest struct {
@@ -15235,7 +15480,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15247,7 +15492,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15260,7 +15505,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 type LoginRequest struct {
@@ -15283,7 +15528,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15295,7 +15540,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15308,7 +15553,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -15361,7 +15606,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15373,7 +15618,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15386,7 +15631,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -15402,7 +15647,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15414,7 +15659,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15427,7 +15672,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -15457,7 +15702,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15469,7 +15714,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15482,7 +15727,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -15516,7 +15761,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15528,7 +15773,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15541,7 +15786,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Credential) GetToken() string {
@@ -15580,7 +15825,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15592,7 +15837,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15605,7 +15850,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 type Identity struct {
@@ -15632,7 +15877,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15644,7 +15889,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15657,7 +15902,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Identity) GetUser() string {
@@ -15730,7 +15975,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15742,7 +15987,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15755,7 +16000,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -15791,7 +16036,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15803,7 +16048,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15816,7 +16061,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -15863,7 +16108,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15875,7 +16120,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15888,7 +16133,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -15956,7 +16201,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15968,7 +16213,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15981,7 +16226,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -16045,7 +16290,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16057,7 +16302,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16070,7 +16315,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -16098,7 +16343,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16110,7 +16355,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16123,7 +16368,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -16152,7 +16397,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16164,7 +16409,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16177,7 +16422,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -16202,7 +16447,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16214,7 +16459,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16227,7 +16472,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -16252,7 +16497,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16264,7 +16509,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16277,7 +16522,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -16337,7 +16582,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16349,7 +16594,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16362,7 +16607,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -16406,7 +16651,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16418,7 +16663,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16431,7 +16676,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -16468,7 +16713,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16480,7 +16725,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16493,7 +16738,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -16549,7 +16794,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16561,7 +16806,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16574,7 +16819,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -16599,7 +16844,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16611,7 +16856,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16624,7 +16869,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 type RotateResponse struct {
@@ -16639,7 +16884,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16651,7 +16896,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16664,7 +16909,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -16691,7 +16936,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16703,7 +16948,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16716,7 +16961,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -16738,7 +16983,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16750,7 +16995,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16763,7 +17008,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -16792,7 +17037,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16804,7 +17049,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16817,7 +17062,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -16843,7 +17088,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16855,7 +17100,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16868,7 +17113,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -16890,7 +17135,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16902,7 +17147,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16915,7 +17160,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -16942,7 +17187,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16954,7 +17199,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16967,7 +17212,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -16999,7 +17244,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17011,7 +17256,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17024,7 +17269,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -17114,7 +17359,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17126,7 +17371,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17139,7 +17384,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -17282,7 +17527,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17294,7 +17539,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17307,7 +17552,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *StuckCall) GetId() string {
@@ -17344,7 +17589,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17356,7 +17601,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17369,7 +17614,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -17403,7 +17648,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17415,7 +17660,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17428,7 +17673,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -17467,7 +17712,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17479,7 +17724,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17492,7 +17737,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -17514,7 +17759,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17526,7 +17771,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17539,7 +17784,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -17599,7 +17844,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17611,7 +17856,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17624,7 +17869,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -17690,7 +17935,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17702,7 +17947,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17715,7 +17960,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -17752,7 +17997,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17764,7 +18009,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17777,7 +18022,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -17815,7 +18060,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17827,7 +18072,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17840,7 +18085,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -17891,7 +18136,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17903,7 +18148,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17916,7 +18161,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -17994,7 +18239,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18006,7 +18251,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18019,7 +18264,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -18087,7 +18332,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18099,7 +18344,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18112,7 +18357,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -18185,7 +18430,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18197,7 +18442,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18210,7 +18455,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -18246,7 +18491,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18258,7 +18503,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18271,7 +18516,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -18302,7 +18547,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18314,7 +18559,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18327,7 +18572,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -18359,7 +18604,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18371,7 +18616,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18384,7 +18629,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 type DescribeResponse struct {
@@ -18396,7 +18641,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18408,7 +18653,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18421,7 +18666,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -18443,7 +18688,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18455,7 +18700,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18468,7 +18713,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *TableInfo) GetName() string {
@@ -18507,7 +18752,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18519,7 +18764,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18532,7 +18777,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -18573,7 +18818,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18585,7 +18830,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18598,7 +18843,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -18621,7 +18866,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18633,7 +18878,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18646,7 +18891,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -18684,7 +18929,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18696,7 +18941,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18709,7 +18954,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -18755,7 +19000,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18767,7 +19012,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18780,7 +19025,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -18847,7 +19092,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18859,7 +19104,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18872,7 +19117,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 type ListFlowsResponse struct {
@@ -18886,7 +19131,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18898,7 +19143,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18911,7 +19156,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -18946,7 +19191,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18958,7 +19203,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18971,7 +19216,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -19022,7 +19267,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19034,7 +19279,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19047,7 +19292,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -19074,7 +19319,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19086,7 +19331,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19099,7 +19344,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -19119,7 +19364,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19131,7 +19376,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19144,7 +19389,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -19167,7 +19412,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19179,7 +19424,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19192,7 +19437,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Commit) GetHash() string {
@@ -19240,7 +19485,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19252,7 +19497,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19265,7 +19510,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -19306,7 +19551,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19318,7 +19563,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19331,7 +19576,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -19357,7 +19602,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19369,7 +19614,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19382,7 +19627,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -19423,7 +19668,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19435,7 +19680,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19448,7 +19693,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -19466,7 +19711,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19478,7 +19723,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19491,7 +19736,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 type ListRepositoriesResponse struct {
@@ -19504,7 +19749,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19516,7 +19761,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19529,7 +19774,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -19549,7 +19794,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19561,7 +19806,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19574,7 +19819,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -19592,7 +19837,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19604,7 +19849,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19617,7 +19862,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 type ListVersionsRequest struct {
@@ -19631,7 +19876,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19643,7 +19888,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19656,7 +19901,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -19683,7 +19928,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19695,7 +19940,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19708,7 +19953,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -19729,7 +19974,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19741,7 +19986,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19754,7 +19999,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -19785,7 +20030,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19797,7 +20042,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19810,7 +20055,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -19844,7 +20089,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19856,7 +20101,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19869,7 +20114,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -19889,7 +20134,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19901,7 +20146,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19914,7 +20159,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -19941,7 +20186,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19953,7 +20198,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19966,7 +20211,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -20007,7 +20252,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20019,7 +20264,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20032,7 +20277,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -20126,7 +20371,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20138,7 +20383,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20151,7 +20396,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{255}
+	return file_messages_api_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *BlobShare) GetName() string {
@@ -20195,7 +20440,17 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fproject_edition\x18\x03 \x01(\rR\x0eprojectEdition\x1a9\n" +
 	"\vTablesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x93\x02\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x89\x01\n" +
+	"\x13ExpectSocketRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x10\n" +
+	"\x03app\x18\x02 \x01(\tR\x03app\x12\x14\n" +
+	"\x05queue\x18\x03 \x01(\tR\x05queue\x12\x18\n" +
+	"\adurable\x18\x04 \x01(\bR\adurable\x12\x18\n" +
+	"\aedition\x18\x05 \x01(\rR\aedition\"Z\n" +
+	"\x14ExpectSocketResponse\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
+	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\"\x93\x02\n" +
 	"\x0fEvaluateRequest\x12\x1e\n" +
 	"\n" +
 	"expression\x18\x01 \x01(\tR\n" +
@@ -20389,13 +20644,20 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x03max\x18\x06 \x01(\x03R\x03max\"@\n" +
 	"\x10GetHealthRequest\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
-	"\x04rows\x18\x02 \x01(\x05R\x04rows\"\xce\x01\n" +
+	"\x04rows\x18\x02 \x01(\x05R\x04rows\"\x82\x02\n" +
 	"\fHealthReport\x12/\n" +
 	"\asockets\x18\x01 \x03(\v2\x15.flow.v1.SocketHealthR\asockets\x12\x18\n" +
 	"\afailing\x18\x02 \x01(\x05R\afailing\x12\x18\n" +
 	"\abacklog\x18\x03 \x01(\x05R\abacklog\x122\n" +
 	"\bwarnings\x18\x04 \x03(\v2\x16.flow.v1.SocketWarningR\bwarnings\x12%\n" +
-	"\x0etotal_warnings\x18\x05 \x01(\x05R\rtotalWarnings\"\xdd\x01\n" +
+	"\x0etotal_warnings\x18\x05 \x01(\x05R\rtotalWarnings\x122\n" +
+	"\bunserved\x18\x06 \x03(\v2\x16.flow.v1.UnservedQueueR\bunserved\"\x8c\x01\n" +
+	"\rUnservedQueue\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x16\n" +
+	"\x06queued\x18\x03 \x01(\x03R\x06queued\x12\x12\n" +
+	"\x04wait\x18\x04 \x01(\x03R\x04wait\x12\x1b\n" +
+	"\tlost_node\x18\x05 \x01(\tR\blostNode\"\xdd\x01\n" +
 	"\fSocketHealth\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -20405,11 +20667,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06queued\x18\x06 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\a \x01(\x03R\arunning\x12\x1f\n" +
 	"\voldest_wait\x18\b \x01(\x03R\n" +
-	"oldestWait\"S\n" +
+	"oldestWait\"g\n" +
 	"\rSocketWarning\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x80\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04call\x18\x04 \x01(\tR\x04call\"\x80\x01\n" +
 	"\x14ListMailboxesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x15\n" +
 	"\x03key\x18\x02 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x12\n" +
@@ -21827,7 +22090,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x12ERASURE_INCOMPLETE\x10\x01\x12\x15\n" +
 	"\x11ERASURE_RELEASING\x10\x02\x12\x13\n" +
 	"\x0fERASURE_PURGING\x10\x03\x12\x12\n" +
-	"\x0eERASURE_PURGED\x10\x042\xc4\x0e\n" +
+	"\x0eERASURE_PURGED\x10\x042\x91\x0f\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
@@ -21861,7 +22124,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Logs\x12\x14.flow.v1.LogsRequest\x1a\x15.flow.v1.LogsResponse\x125\n" +
 	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x01\x12E\n" +
 	"\n" +
-	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse2\xc0\x0e\n" +
+	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse\x12K\n" +
+	"\fExpectSocket\x12\x1c.flow.v1.ExpectSocketRequest\x1a\x1d.flow.v1.ExpectSocketResponse2\xc0\x0e\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -21980,743 +22244,749 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 269)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 272)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
 	(*GetEditionResponse)(nil),          // 2: flow.v1.GetEditionResponse
-	(*EvaluateRequest)(nil),             // 3: flow.v1.EvaluateRequest
-	(*EvaluateResponse)(nil),            // 4: flow.v1.EvaluateResponse
-	(*ConvertRequest)(nil),              // 5: flow.v1.ConvertRequest
-	(*ConvertResponse)(nil),             // 6: flow.v1.ConvertResponse
-	(*GetWorkflowRequest)(nil),          // 7: flow.v1.GetWorkflowRequest
-	(*WorkflowInfo)(nil),                // 8: flow.v1.WorkflowInfo
-	(*PartInfo)(nil),                    // 9: flow.v1.PartInfo
-	(*QuestionRequest)(nil),             // 10: flow.v1.QuestionRequest
-	(*Question)(nil),                    // 11: flow.v1.Question
-	(*MembersRequest)(nil),              // 12: flow.v1.MembersRequest
-	(*MembersResponse)(nil),             // 13: flow.v1.MembersResponse
-	(*ListMember)(nil),                  // 14: flow.v1.ListMember
-	(*RerunRequest)(nil),                // 15: flow.v1.RerunRequest
-	(*SteerRequest)(nil),                // 16: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),               // 17: flow.v1.AnswerRequest
-	(*AnswerSocketRequest)(nil),         // 18: flow.v1.AnswerSocketRequest
-	(*AnswerSocketResponse)(nil),        // 19: flow.v1.AnswerSocketResponse
-	(*GetDemandRequest)(nil),            // 20: flow.v1.GetDemandRequest
-	(*DemandReport)(nil),                // 21: flow.v1.DemandReport
-	(*ProcessorDemand)(nil),             // 22: flow.v1.ProcessorDemand
-	(*QueueDemand)(nil),                 // 23: flow.v1.QueueDemand
-	(*SchedulerDemand)(nil),             // 24: flow.v1.SchedulerDemand
-	(*QueryMetricsRequest)(nil),         // 25: flow.v1.QueryMetricsRequest
-	(*MetricsReport)(nil),               // 26: flow.v1.MetricsReport
-	(*MetricSeries)(nil),                // 27: flow.v1.MetricSeries
-	(*StepMetrics)(nil),                 // 28: flow.v1.StepMetrics
-	(*MetricPoint)(nil),                 // 29: flow.v1.MetricPoint
-	(*Latency)(nil),                     // 30: flow.v1.Latency
-	(*GetHealthRequest)(nil),            // 31: flow.v1.GetHealthRequest
-	(*HealthReport)(nil),                // 32: flow.v1.HealthReport
-	(*SocketHealth)(nil),                // 33: flow.v1.SocketHealth
-	(*SocketWarning)(nil),               // 34: flow.v1.SocketWarning
-	(*ListMailboxesRequest)(nil),        // 35: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),       // 36: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                     // 37: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),        // 38: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),           // 39: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),          // 40: flow.v1.ListActorsResponse
-	(*IndexInfo)(nil),                   // 41: flow.v1.IndexInfo
-	(*ActorFilter)(nil),                 // 42: flow.v1.ActorFilter
-	(*FindActorsRequest)(nil),           // 43: flow.v1.FindActorsRequest
-	(*PruneIndexesRequest)(nil),         // 44: flow.v1.PruneIndexesRequest
-	(*PruneIndexesResponse)(nil),        // 45: flow.v1.PruneIndexesResponse
-	(*GetActorRequest)(nil),             // 46: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 47: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 48: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 49: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 50: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 51: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 52: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 53: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 54: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 55: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 56: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 57: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 58: flow.v1.RewindResponse
-	(*RepairCallsRequest)(nil),          // 59: flow.v1.RepairCallsRequest
-	(*RepairCallsResponse)(nil),         // 60: flow.v1.RepairCallsResponse
-	(*Journal)(nil),                     // 61: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 62: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 63: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 64: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 65: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 66: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 67: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 68: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 69: flow.v1.Position
-	(*RunRequest)(nil),                  // 70: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 71: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 72: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 73: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 74: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 75: flow.v1.SendItem
-	(*SendResponse)(nil),                // 76: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 77: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 78: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 79: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 80: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 81: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 82: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 83: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 84: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 85: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 86: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 87: flow.v1.Gate
-	(*GateInput)(nil),                   // 88: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 89: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 90: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 91: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 92: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 93: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 94: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 95: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 96: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 97: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 98: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 99: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 100: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 101: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 102: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 103: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 104: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 105: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 106: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 107: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 108: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 109: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 110: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 111: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 112: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 113: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 114: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 115: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 116: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 117: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 118: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 119: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 120: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 121: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 122: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 123: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 124: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 125: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 126: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 127: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 128: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 129: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 130: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 131: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 132: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 133: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 134: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 135: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 136: flow.v1.InspectResponse
-	(*Project)(nil),                     // 137: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 138: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 139: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 140: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 141: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 142: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 143: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 144: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 145: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 146: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 147: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 148: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 149: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 150: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 151: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 152: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 153: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 154: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 155: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 156: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 157: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 158: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 159: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 160: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 161: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 162: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 163: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 164: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 165: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 166: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 167: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 168: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 169: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 170: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 171: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 172: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 173: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 174: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 175: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 176: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 177: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 178: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 179: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 180: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 181: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 182: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 183: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 184: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 185: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 186: flow.v1.Identity
-	(*CanRequest)(nil),                  // 187: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 188: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 189: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 190: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 191: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 192: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 193: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 194: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 195: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 196: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 197: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 198: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 199: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 200: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 201: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 202: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 203: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 204: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 205: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 206: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 207: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 208: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 209: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 210: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 211: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 212: flow.v1.History
-	(*GetRatesRequest)(nil),             // 213: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 214: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 215: flow.v1.Minute
-	(*ExportRequest)(nil),               // 216: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 217: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 218: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 219: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 220: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 221: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 222: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 223: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 224: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 225: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 226: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 227: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 228: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 229: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 230: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 231: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 232: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 233: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 234: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 235: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 236: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 237: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 238: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 239: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 240: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 241: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 242: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 243: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 244: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 245: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 246: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 247: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 248: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 249: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 250: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 251: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 252: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 253: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 254: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 255: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 256: flow.v1.BlobShare
-	nil,                                 // 257: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 258: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 259: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 260: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 261: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 262: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 263: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 264: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 265: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 266: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 267: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 268: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 269: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 270: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 271: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 272: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 273: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 274: flow.v1.Turn
-	(*TurnInput)(nil),                   // 275: flow.v1.TurnInput
-	(*Code)(nil),                        // 276: flow.v1.Code
-	(FunctionKind)(0),                   // 277: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 278: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 279: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 280: flow.v1.Arrival
-	(*Failure)(nil),                     // 281: flow.v1.Failure
-	(*Event)(nil),                       // 282: flow.v1.Event
-	(*Arguments)(nil),                   // 283: flow.v1.Arguments
-	(*Awaited)(nil),                     // 284: flow.v1.Awaited
-	(*Progress)(nil),                    // 285: flow.v1.Progress
-	(*Object)(nil),                      // 286: flow.v1.Object
-	(Kind)(0),                           // 287: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 288: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 289: flow.v1.Processor
-	(*Function)(nil),                    // 290: flow.v1.Function
-	(*Point)(nil),                       // 291: flow.v1.Point
-	(*BackupStatus)(nil),                // 292: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 293: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 294: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 295: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 296: flow.v1.ImportResult
-	(*Audited)(nil),                     // 297: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 298: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 299: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 300: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 301: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 302: flow.v1.MapPage
+	(*ExpectSocketRequest)(nil),         // 3: flow.v1.ExpectSocketRequest
+	(*ExpectSocketResponse)(nil),        // 4: flow.v1.ExpectSocketResponse
+	(*EvaluateRequest)(nil),             // 5: flow.v1.EvaluateRequest
+	(*EvaluateResponse)(nil),            // 6: flow.v1.EvaluateResponse
+	(*ConvertRequest)(nil),              // 7: flow.v1.ConvertRequest
+	(*ConvertResponse)(nil),             // 8: flow.v1.ConvertResponse
+	(*GetWorkflowRequest)(nil),          // 9: flow.v1.GetWorkflowRequest
+	(*WorkflowInfo)(nil),                // 10: flow.v1.WorkflowInfo
+	(*PartInfo)(nil),                    // 11: flow.v1.PartInfo
+	(*QuestionRequest)(nil),             // 12: flow.v1.QuestionRequest
+	(*Question)(nil),                    // 13: flow.v1.Question
+	(*MembersRequest)(nil),              // 14: flow.v1.MembersRequest
+	(*MembersResponse)(nil),             // 15: flow.v1.MembersResponse
+	(*ListMember)(nil),                  // 16: flow.v1.ListMember
+	(*RerunRequest)(nil),                // 17: flow.v1.RerunRequest
+	(*SteerRequest)(nil),                // 18: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),               // 19: flow.v1.AnswerRequest
+	(*AnswerSocketRequest)(nil),         // 20: flow.v1.AnswerSocketRequest
+	(*AnswerSocketResponse)(nil),        // 21: flow.v1.AnswerSocketResponse
+	(*GetDemandRequest)(nil),            // 22: flow.v1.GetDemandRequest
+	(*DemandReport)(nil),                // 23: flow.v1.DemandReport
+	(*ProcessorDemand)(nil),             // 24: flow.v1.ProcessorDemand
+	(*QueueDemand)(nil),                 // 25: flow.v1.QueueDemand
+	(*SchedulerDemand)(nil),             // 26: flow.v1.SchedulerDemand
+	(*QueryMetricsRequest)(nil),         // 27: flow.v1.QueryMetricsRequest
+	(*MetricsReport)(nil),               // 28: flow.v1.MetricsReport
+	(*MetricSeries)(nil),                // 29: flow.v1.MetricSeries
+	(*StepMetrics)(nil),                 // 30: flow.v1.StepMetrics
+	(*MetricPoint)(nil),                 // 31: flow.v1.MetricPoint
+	(*Latency)(nil),                     // 32: flow.v1.Latency
+	(*GetHealthRequest)(nil),            // 33: flow.v1.GetHealthRequest
+	(*HealthReport)(nil),                // 34: flow.v1.HealthReport
+	(*UnservedQueue)(nil),               // 35: flow.v1.UnservedQueue
+	(*SocketHealth)(nil),                // 36: flow.v1.SocketHealth
+	(*SocketWarning)(nil),               // 37: flow.v1.SocketWarning
+	(*ListMailboxesRequest)(nil),        // 38: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 39: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 40: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 41: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 42: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 43: flow.v1.ListActorsResponse
+	(*IndexInfo)(nil),                   // 44: flow.v1.IndexInfo
+	(*ActorFilter)(nil),                 // 45: flow.v1.ActorFilter
+	(*FindActorsRequest)(nil),           // 46: flow.v1.FindActorsRequest
+	(*PruneIndexesRequest)(nil),         // 47: flow.v1.PruneIndexesRequest
+	(*PruneIndexesResponse)(nil),        // 48: flow.v1.PruneIndexesResponse
+	(*GetActorRequest)(nil),             // 49: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 50: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 51: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 52: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 53: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 54: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 55: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 56: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 57: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 58: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 59: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 60: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 61: flow.v1.RewindResponse
+	(*RepairCallsRequest)(nil),          // 62: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 63: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 64: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 65: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 66: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 67: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 68: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 69: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 70: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 71: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 72: flow.v1.Position
+	(*RunRequest)(nil),                  // 73: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 74: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 75: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 76: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 77: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 78: flow.v1.SendItem
+	(*SendResponse)(nil),                // 79: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 80: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 81: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 82: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 83: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 84: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 85: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 86: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 87: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 88: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 89: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 90: flow.v1.Gate
+	(*GateInput)(nil),                   // 91: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 92: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 93: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 94: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 95: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 96: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 97: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 98: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 99: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 100: flow.v1.RetryCallsRequest
+	(*EraseRequest)(nil),                // 101: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 102: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 103: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 104: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 105: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 106: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 107: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 108: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 109: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 110: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 111: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 112: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 113: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 114: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 115: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 116: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 117: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 118: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 119: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 120: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 121: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 122: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 123: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 124: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 125: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 126: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 127: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 128: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 129: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 130: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 131: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 132: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 133: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 134: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 135: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 136: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 137: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 138: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 139: flow.v1.InspectResponse
+	(*Project)(nil),                     // 140: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 141: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 142: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 143: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 144: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 145: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 146: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 147: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 148: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 149: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 150: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 151: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 152: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 153: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 154: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 155: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 156: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 157: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 158: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 159: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 160: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 161: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 162: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 163: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 164: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 165: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 166: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 167: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 168: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 169: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 170: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 171: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 172: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 173: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 174: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 175: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 176: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 177: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 178: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 179: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 180: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 181: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 182: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 183: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 184: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 185: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 186: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 187: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 188: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 189: flow.v1.Identity
+	(*CanRequest)(nil),                  // 190: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 191: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 192: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 193: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 194: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 195: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 196: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 197: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 198: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 199: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 200: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 201: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 202: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 203: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 204: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 205: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 206: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 207: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 208: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 209: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 210: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 211: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 212: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 213: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 214: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 215: flow.v1.History
+	(*GetRatesRequest)(nil),             // 216: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 217: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 218: flow.v1.Minute
+	(*ExportRequest)(nil),               // 219: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 220: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 221: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 222: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 223: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 224: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 225: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 226: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 227: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 228: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 229: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 230: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 231: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 232: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 233: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 234: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 235: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 236: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 237: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 238: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 239: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 240: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 241: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 242: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 243: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 244: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 245: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 246: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 247: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 248: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 249: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 250: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 251: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 252: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 253: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 254: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 255: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 256: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 257: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 258: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 259: flow.v1.BlobShare
+	nil,                                 // 260: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 261: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 262: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 263: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 264: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 265: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 266: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 267: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 268: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 269: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 270: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 271: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 272: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 273: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 274: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 275: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 276: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 277: flow.v1.Turn
+	(*TurnInput)(nil),                   // 278: flow.v1.TurnInput
+	(*Code)(nil),                        // 279: flow.v1.Code
+	(FunctionKind)(0),                   // 280: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 281: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 282: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 283: flow.v1.Arrival
+	(*Failure)(nil),                     // 284: flow.v1.Failure
+	(*Event)(nil),                       // 285: flow.v1.Event
+	(*Arguments)(nil),                   // 286: flow.v1.Arguments
+	(*Awaited)(nil),                     // 287: flow.v1.Awaited
+	(*Progress)(nil),                    // 288: flow.v1.Progress
+	(*Object)(nil),                      // 289: flow.v1.Object
+	(Kind)(0),                           // 290: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 291: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 292: flow.v1.Processor
+	(*Function)(nil),                    // 293: flow.v1.Function
+	(*Point)(nil),                       // 294: flow.v1.Point
+	(*BackupStatus)(nil),                // 295: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 296: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 297: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 298: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 299: flow.v1.ImportResult
+	(*Audited)(nil),                     // 300: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 301: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 302: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 303: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 304: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 305: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	257, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	258, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	259, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	104, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
-	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
-	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	260, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
-	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	69,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
-	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
-	24,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	261, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	23,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	262, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	263, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	264, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
-	27,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	29,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	29,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	28,  // 19: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
-	29,  // 20: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
-	30,  // 21: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	30,  // 22: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	33,  // 23: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	34,  // 24: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
-	37,  // 25: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	53,  // 26: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	41,  // 27: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
-	42,  // 28: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	270, // 29: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	50,  // 30: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	37,  // 31: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	54,  // 32: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	271, // 33: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	272, // 34: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	61,  // 35: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	273, // 36: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	104, // 37: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	274, // 38: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	275, // 39: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	275, // 40: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	272, // 41: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	104, // 42: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	276, // 43: flow.v1.Recording.code:type_name -> flow.v1.Code
-	274, // 44: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	274, // 45: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	276, // 46: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	66,  // 47: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	277, // 48: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	265, // 49: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	278, // 50: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	69,  // 51: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	278, // 52: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	69,  // 53: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	75,  // 54: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	70,  // 55: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	72,  // 56: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	77,  // 57: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	279, // 58: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	69,  // 59: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	79,  // 60: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	81,  // 61: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	104, // 62: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	279, // 63: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	84,  // 64: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	69,  // 65: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	70,  // 66: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	85,  // 67: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	104, // 68: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	279, // 69: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	86,  // 70: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	88,  // 71: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	280, // 72: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	104, // 73: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	69,  // 74: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	96,  // 75: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	279, // 76: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	42,  // 77: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	101, // 78: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 79: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	103, // 80: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	279, // 81: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	281, // 82: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	282, // 83: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	283, // 84: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	69,  // 85: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	284, // 86: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	285, // 87: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	277, // 88: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	278, // 89: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	107, // 90: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	104, // 91: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	266, // 92: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	112, // 93: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	279, // 94: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	115, // 95: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	279, // 96: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	69,  // 97: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	119, // 98: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	104, // 99: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	69,  // 100: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	122, // 101: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	70,  // 102: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	104, // 103: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	104, // 104: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	286, // 105: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	287, // 106: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	286, // 107: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	287, // 108: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	287, // 109: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	69,  // 110: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	286, // 111: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	69,  // 112: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	286, // 113: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	286, // 114: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	87,  // 115: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	288, // 116: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	131, // 117: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	287, // 118: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	69,  // 119: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	286, // 120: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	69,  // 121: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	289, // 122: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	290, // 123: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	137, // 124: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	145, // 125: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	267, // 126: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	148, // 127: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	150, // 128: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	149, // 129: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	157, // 130: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	88,  // 131: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	291, // 132: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	286, // 133: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	155, // 134: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	292, // 135: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	293, // 136: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	153, // 137: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	154, // 138: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	294, // 139: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	104, // 140: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	162, // 141: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	163, // 142: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	166, // 143: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	166, // 144: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	104, // 145: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	163, // 146: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	69,  // 147: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	42,  // 148: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	171, // 149: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	172, // 150: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	104, // 151: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	162, // 152: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	61,  // 153: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	174, // 154: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	54,  // 155: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	295, // 156: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	296, // 157: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	196, // 158: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	197, // 159: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	197, // 160: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	287, // 161: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	297, // 162: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	208, // 163: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	209, // 164: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	268, // 165: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	210, // 166: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	215, // 167: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	229, // 168: flow.v1.History.rates:type_name -> flow.v1.Rates
-	218, // 169: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	69,  // 170: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	287, // 171: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	218, // 172: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	221, // 173: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	69,  // 174: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	287, // 175: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	222, // 176: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	227, // 177: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	228, // 178: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	269, // 179: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	232, // 180: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	235, // 181: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	298, // 182: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	239, // 183: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	299, // 184: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	300, // 185: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	301, // 186: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	251, // 187: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	253, // 188: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	291, // 189: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	256, // 190: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	256, // 191: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	256, // 192: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	70,  // 193: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	70,  // 194: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	72,  // 195: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	74,  // 196: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	78,  // 197: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	82,  // 198: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	85,  // 199: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	89,  // 200: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	90,  // 201: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	92,  // 202: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	118, // 203: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	121, // 204: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	124, // 205: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	93,  // 206: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	94,  // 207: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	97,  // 208: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	105, // 209: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	230, // 210: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	108, // 211: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	109, // 212: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	110, // 213: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	113, // 214: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	116, // 215: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	98,  // 216: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	99,  // 217: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	156, // 218: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	158, // 219: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	160, // 220: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	164, // 221: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 222: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	126, // 223: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	127, // 224: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	128, // 225: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	129, // 226: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	132, // 227: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	129, // 228: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	134, // 229: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	135, // 230: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	138, // 231: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	140, // 232: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	141, // 233: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	142, // 234: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	143, // 235: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	146, // 236: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	151, // 237: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	206, // 238: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	211, // 239: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	213, // 240: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	233, // 241: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	236, // 242: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	237, // 243: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	248, // 244: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	240, // 245: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	242, // 246: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	244, // 247: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	246, // 248: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	250, // 249: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	254, // 250: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	167, // 251: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	176, // 252: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	169, // 253: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	173, // 254: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	177, // 255: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	178, // 256: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	179, // 257: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	180, // 258: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	181, // 259: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	183, // 260: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	185, // 261: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	187, // 262: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	189, // 263: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	190, // 264: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	192, // 265: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	202, // 266: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	204, // 267: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	198, // 268: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	200, // 269: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	194, // 270: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 271: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 272: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 273: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 274: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 275: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 276: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 277: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 278: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	70,  // 279: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 280: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 281: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 282: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	35,  // 283: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	38,  // 284: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	39,  // 285: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	43,  // 286: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	44,  // 287: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	46,  // 288: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	47,  // 289: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	48,  // 290: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	51,  // 291: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	52,  // 292: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	55,  // 293: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	56,  // 294: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	57,  // 295: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	59,  // 296: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	62,  // 297: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	64,  // 298: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	67,  // 299: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	25,  // 300: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	25,  // 301: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	31,  // 302: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 303: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	223, // 304: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	225, // 305: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	216, // 306: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	219, // 307: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	219, // 308: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	104, // 309: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	71,  // 310: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	73,  // 311: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	76,  // 312: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	80,  // 313: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	83,  // 314: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	86,  // 315: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	104, // 316: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	91,  // 317: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	104, // 318: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	120, // 319: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	123, // 320: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	125, // 321: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	104, // 322: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	95,  // 323: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	102, // 324: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	106, // 325: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	231, // 326: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	107, // 327: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	107, // 328: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	111, // 329: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	114, // 330: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	117, // 331: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	101, // 332: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	100, // 333: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	157, // 334: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	159, // 335: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	161, // 336: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	165, // 337: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 338: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	130, // 339: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	130, // 340: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	130, // 341: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	130, // 342: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	133, // 343: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	130, // 344: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	130, // 345: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	136, // 346: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	139, // 347: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	145, // 348: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	145, // 349: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	145, // 350: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	144, // 351: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	147, // 352: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	152, // 353: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	207, // 354: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	212, // 355: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	214, // 356: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	234, // 357: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	130, // 358: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	238, // 359: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	249, // 360: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	241, // 361: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	243, // 362: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	245, // 363: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	247, // 364: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	145, // 365: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	255, // 366: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	168, // 367: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	130, // 368: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	170, // 369: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	175, // 370: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	130, // 371: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	130, // 372: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	130, // 373: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	184, // 374: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	182, // 375: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	184, // 376: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	186, // 377: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	188, // 378: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	184, // 379: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	191, // 380: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	193, // 381: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	203, // 382: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	205, // 383: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	199, // 384: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	201, // 385: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	195, // 386: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	71,  // 387: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	104, // 388: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	104, // 389: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	104, // 390: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	71,  // 391: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 392: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 393: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 394: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 395: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 396: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 397: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 398: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	36,  // 399: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	37,  // 400: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	40,  // 401: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	40,  // 402: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	45,  // 403: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	53,  // 404: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	302, // 405: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	49,  // 406: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	53,  // 407: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	53,  // 408: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	61,  // 409: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	61,  // 410: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	58,  // 411: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	60,  // 412: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	63,  // 413: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	65,  // 414: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	68,  // 415: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	26,  // 416: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	26,  // 417: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	32,  // 418: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 419: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	224, // 420: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	226, // 421: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	217, // 422: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	220, // 423: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	220, // 424: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	309, // [309:425] is the sub-list for method output_type
-	193, // [193:309] is the sub-list for method input_type
-	193, // [193:193] is the sub-list for extension type_name
-	193, // [193:193] is the sub-list for extension extendee
-	0,   // [0:193] is the sub-list for field type_name
+	260, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	261, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	262, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	107, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
+	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
+	263, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	72,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	24,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
+	26,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
+	264, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	25,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
+	265, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	266, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	267, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	29,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
+	31,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	31,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	30,  // 19: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
+	31,  // 20: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
+	32,  // 21: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	32,  // 22: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	36,  // 23: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	37,  // 24: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
+	35,  // 25: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
+	40,  // 26: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	56,  // 27: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	44,  // 28: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	45,  // 29: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	273, // 30: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	53,  // 31: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	40,  // 32: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	57,  // 33: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	274, // 34: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	275, // 35: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	64,  // 36: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	276, // 37: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	107, // 38: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	277, // 39: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	278, // 40: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	278, // 41: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	275, // 42: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	107, // 43: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	279, // 44: flow.v1.Recording.code:type_name -> flow.v1.Code
+	277, // 45: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	277, // 46: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	279, // 47: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	69,  // 48: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	280, // 49: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	268, // 50: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	281, // 51: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	72,  // 52: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	281, // 53: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	72,  // 54: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	78,  // 55: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	73,  // 56: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	75,  // 57: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	80,  // 58: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	282, // 59: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	72,  // 60: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	82,  // 61: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	84,  // 62: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	107, // 63: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	282, // 64: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	87,  // 65: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	72,  // 66: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	73,  // 67: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	88,  // 68: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	107, // 69: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	282, // 70: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	89,  // 71: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	91,  // 72: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	283, // 73: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	107, // 74: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	72,  // 75: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	99,  // 76: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	282, // 77: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	45,  // 78: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	104, // 79: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 80: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	106, // 81: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	282, // 82: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	284, // 83: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	285, // 84: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	286, // 85: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	72,  // 86: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	287, // 87: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	288, // 88: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	280, // 89: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	281, // 90: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	110, // 91: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	107, // 92: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	269, // 93: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	115, // 94: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	282, // 95: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	118, // 96: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	282, // 97: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	72,  // 98: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	122, // 99: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	107, // 100: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	72,  // 101: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	125, // 102: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	73,  // 103: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	107, // 104: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	107, // 105: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	289, // 106: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	290, // 107: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	289, // 108: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	290, // 109: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	290, // 110: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	72,  // 111: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	289, // 112: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	72,  // 113: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	289, // 114: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	289, // 115: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	90,  // 116: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	291, // 117: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	134, // 118: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	290, // 119: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	72,  // 120: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	289, // 121: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	72,  // 122: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	292, // 123: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	293, // 124: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	140, // 125: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	148, // 126: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	270, // 127: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	151, // 128: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	153, // 129: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	152, // 130: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	160, // 131: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	91,  // 132: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	294, // 133: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	289, // 134: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	158, // 135: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	295, // 136: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	296, // 137: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	156, // 138: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	157, // 139: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	297, // 140: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	107, // 141: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	165, // 142: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	166, // 143: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	169, // 144: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	169, // 145: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	107, // 146: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	166, // 147: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	72,  // 148: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	45,  // 149: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	174, // 150: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	175, // 151: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	107, // 152: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	165, // 153: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	64,  // 154: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	177, // 155: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	57,  // 156: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	298, // 157: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	299, // 158: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	199, // 159: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	200, // 160: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	200, // 161: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	290, // 162: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	300, // 163: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	211, // 164: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	212, // 165: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	271, // 166: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	213, // 167: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	218, // 168: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	232, // 169: flow.v1.History.rates:type_name -> flow.v1.Rates
+	221, // 170: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	72,  // 171: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	290, // 172: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	221, // 173: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	224, // 174: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	72,  // 175: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	290, // 176: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	225, // 177: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	230, // 178: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	231, // 179: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	272, // 180: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	235, // 181: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	238, // 182: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	301, // 183: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	242, // 184: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	302, // 185: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	303, // 186: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	304, // 187: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	254, // 188: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	256, // 189: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	294, // 190: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	259, // 191: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	259, // 192: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	259, // 193: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	73,  // 194: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	73,  // 195: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	75,  // 196: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	77,  // 197: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	81,  // 198: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	85,  // 199: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	88,  // 200: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	92,  // 201: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	93,  // 202: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	95,  // 203: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	121, // 204: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	124, // 205: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	127, // 206: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	96,  // 207: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	97,  // 208: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	100, // 209: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	108, // 210: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	233, // 211: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	111, // 212: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	112, // 213: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	113, // 214: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	116, // 215: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	119, // 216: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	101, // 217: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	102, // 218: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	159, // 219: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	161, // 220: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	163, // 221: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	167, // 222: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 223: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 224: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	129, // 225: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	130, // 226: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	131, // 227: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	132, // 228: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	135, // 229: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	132, // 230: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	137, // 231: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	138, // 232: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	141, // 233: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	143, // 234: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	144, // 235: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	145, // 236: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	146, // 237: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	149, // 238: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	154, // 239: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	209, // 240: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	214, // 241: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	216, // 242: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	236, // 243: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	239, // 244: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	240, // 245: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	251, // 246: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	243, // 247: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	245, // 248: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	247, // 249: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	249, // 250: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	253, // 251: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	257, // 252: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	170, // 253: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	179, // 254: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	172, // 255: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	176, // 256: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	180, // 257: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	181, // 258: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	182, // 259: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	183, // 260: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	184, // 261: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	186, // 262: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	188, // 263: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	190, // 264: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	192, // 265: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	193, // 266: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	195, // 267: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	205, // 268: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	207, // 269: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	201, // 270: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	203, // 271: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	197, // 272: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 273: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 274: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 275: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 276: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 277: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 278: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	12,  // 279: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 280: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	73,  // 281: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 282: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 283: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 284: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	38,  // 285: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	41,  // 286: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	42,  // 287: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	46,  // 288: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	47,  // 289: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	49,  // 290: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	50,  // 291: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	51,  // 292: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	54,  // 293: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	55,  // 294: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	58,  // 295: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	59,  // 296: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	60,  // 297: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	62,  // 298: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	65,  // 299: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	67,  // 300: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	70,  // 301: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	27,  // 302: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	27,  // 303: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	33,  // 304: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	22,  // 305: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	226, // 306: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	228, // 307: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	219, // 308: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	222, // 309: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	222, // 310: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	107, // 311: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	74,  // 312: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	76,  // 313: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	79,  // 314: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	83,  // 315: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	86,  // 316: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	89,  // 317: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	107, // 318: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	94,  // 319: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	107, // 320: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	123, // 321: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	126, // 322: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	128, // 323: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	107, // 324: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	98,  // 325: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	105, // 326: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	109, // 327: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	234, // 328: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	110, // 329: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	110, // 330: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	114, // 331: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	117, // 332: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	120, // 333: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	104, // 334: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	103, // 335: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	160, // 336: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	162, // 337: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	164, // 338: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	168, // 339: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 340: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 341: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	133, // 342: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	133, // 343: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	133, // 344: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	133, // 345: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	136, // 346: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	133, // 347: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	133, // 348: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	139, // 349: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	142, // 350: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	148, // 351: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	148, // 352: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	148, // 353: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	147, // 354: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	150, // 355: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	155, // 356: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	210, // 357: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	215, // 358: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	217, // 359: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	237, // 360: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	133, // 361: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	241, // 362: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	252, // 363: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	244, // 364: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	246, // 365: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	248, // 366: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	250, // 367: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	148, // 368: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	258, // 369: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	171, // 370: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	133, // 371: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	173, // 372: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	178, // 373: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	133, // 374: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	133, // 375: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	133, // 376: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	187, // 377: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	185, // 378: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	187, // 379: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	189, // 380: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	191, // 381: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	187, // 382: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	194, // 383: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	196, // 384: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	206, // 385: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	208, // 386: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	202, // 387: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	204, // 388: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	198, // 389: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	74,  // 390: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	107, // 391: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	107, // 392: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	107, // 393: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	74,  // 394: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 395: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	13,  // 396: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 397: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 398: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 399: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 400: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 401: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	39,  // 402: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	40,  // 403: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	43,  // 404: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	43,  // 405: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	48,  // 406: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	56,  // 407: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	305, // 408: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	52,  // 409: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	56,  // 410: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	56,  // 411: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	64,  // 412: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	64,  // 413: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	61,  // 414: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	63,  // 415: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	66,  // 416: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	68,  // 417: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	71,  // 418: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	28,  // 419: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	28,  // 420: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	34,  // 421: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	23,  // 422: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	227, // 423: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	229, // 424: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	220, // 425: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	223, // 426: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	223, // 427: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	311, // [311:428] is the sub-list for method output_type
+	194, // [194:311] is the sub-list for method input_type
+	194, // [194:194] is the sub-list for extension type_name
+	194, // [194:194] is the sub-list for extension extendee
+	0,   // [0:194] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -22726,27 +22996,27 @@ func file_messages_api_proto_init() {
 	}
 	file_messages_commands_proto_init()
 	file_messages_model_proto_init()
-	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[18].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[19].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[37].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[50].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[51].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[69].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[81].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[103].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[126].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[139].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[147].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[213].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[40].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[53].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[54].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[72].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[106].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[129].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[142].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[150].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[216].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   269,
+			NumMessages:   272,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

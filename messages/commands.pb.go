@@ -6841,6 +6841,7 @@ type ConfigureSocket struct {
 	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
 	Paused         bool                   `protobuf:"varint,470,opt,name=paused,proto3" json:"paused,omitempty"`                                      // from LevelSocketPause on
 	Alone          bool                   `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`                                        // its calls never go to a wide slot; from LevelConcurrency on
+	Abandoned      string                 `protobuf:"bytes,530,opt,name=abandoned,proto3" json:"abandoned,omitempty"`                                 // if set, a forced removal fails the calls with this message; from LevelExpectedSockets on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -7090,6 +7091,13 @@ func (x *ConfigureSocket) GetAlone() bool {
 		return x.Alone
 	}
 	return false
+}
+
+func (x *ConfigureSocket) GetAbandoned() string {
+	if x != nil {
+		return x.Abandoned
+	}
+	return ""
 }
 
 // Schedule says when a socket's calls are made without anybody sending them.
@@ -14211,6 +14219,136 @@ func (x *Rollback) GetBy() *By {
 	return nil
 }
 
+// ExpectSocket creates a socket whose calls wait until a version of the processor declares it.
+type ExpectSocket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Function      string                 `protobuf:"bytes,3,opt,name=function,proto3" json:"function,omitempty"`
+	Durable       bool                   `protobuf:"varint,4,opt,name=durable,proto3" json:"durable,omitempty"`
+	Edition       uint32                 `protobuf:"varint,5,opt,name=edition,proto3" json:"edition,omitempty"` // used if the processor has no code
+	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectSocket) Reset() {
+	*x = ExpectSocket{}
+	mi := &file_messages_commands_proto_msgTypes[147]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectSocket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectSocket) ProtoMessage() {}
+
+func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[147]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
+func (*ExpectSocket) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+}
+
+func (x *ExpectSocket) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ExpectSocket) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ExpectSocket) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *ExpectSocket) GetDurable() bool {
+	if x != nil {
+		return x.Durable
+	}
+	return false
+}
+
+func (x *ExpectSocket) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
+func (x *ExpectSocket) GetBy() *By {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+// AbandonSockets removes the expected sockets of a processor that have waited too long.
+type AbandonSockets struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AbandonSockets) Reset() {
+	*x = AbandonSockets{}
+	mi := &file_messages_commands_proto_msgTypes[148]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AbandonSockets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AbandonSockets) ProtoMessage() {}
+
+func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[148]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
+func (*AbandonSockets) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+}
+
+func (x *AbandonSockets) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
 // DecideCanary promotes or rejects a running canary.
 type DecideCanary struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14223,7 +14361,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14235,7 +14373,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14248,7 +14386,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14282,7 +14420,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14294,7 +14432,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14307,7 +14445,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14328,7 +14466,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14340,7 +14478,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14353,7 +14491,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14390,7 +14528,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14402,7 +14540,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14415,7 +14553,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -14450,7 +14588,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14462,7 +14600,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14475,7 +14613,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -14504,7 +14642,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14516,7 +14654,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14529,7 +14667,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -14557,7 +14695,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14569,7 +14707,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14582,7 +14720,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Point) GetX() int32 {
@@ -14614,7 +14752,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14626,7 +14764,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14639,7 +14777,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -14720,7 +14858,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14732,7 +14870,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14745,7 +14883,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Report) GetNode() string {
@@ -14811,7 +14949,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14823,7 +14961,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14836,7 +14974,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -14944,7 +15082,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14956,7 +15094,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14969,7 +15107,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15018,7 +15156,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15030,7 +15168,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15043,7 +15181,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15064,7 +15202,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15076,7 +15214,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15089,7 +15227,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15109,7 +15247,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15121,7 +15259,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15134,7 +15272,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15158,7 +15296,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15170,7 +15308,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15183,7 +15321,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Replica) GetNode() string {
@@ -15234,7 +15372,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15246,7 +15384,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15259,7 +15397,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15316,7 +15454,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15328,7 +15466,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15341,7 +15479,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15425,7 +15563,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15437,7 +15575,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15450,7 +15588,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Location) GetPath() string {
@@ -15504,7 +15642,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15516,7 +15654,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15529,7 +15667,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -15710,7 +15848,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15722,7 +15860,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15735,7 +15873,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -15755,7 +15893,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15767,7 +15905,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15780,7 +15918,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -15803,7 +15941,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15815,7 +15953,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15828,7 +15966,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -15878,7 +16016,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15890,7 +16028,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15903,7 +16041,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -15945,7 +16083,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15957,7 +16095,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15970,7 +16108,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -15998,7 +16136,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16010,7 +16148,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16023,7 +16161,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16059,7 +16197,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16071,7 +16209,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16084,7 +16222,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16132,7 +16270,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16144,7 +16282,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16157,7 +16295,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16255,7 +16393,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16267,7 +16405,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16280,7 +16418,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Start) GetSession() string {
@@ -16556,7 +16694,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16568,7 +16706,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16581,7 +16719,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Abort) GetSession() string {
@@ -16632,7 +16770,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16644,7 +16782,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16657,7 +16795,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -16705,7 +16843,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16717,7 +16855,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16730,7 +16868,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -16800,7 +16938,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16812,7 +16950,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16825,7 +16963,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -16863,7 +17001,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16875,7 +17013,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16888,7 +17026,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -16921,7 +17059,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16933,7 +17071,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16946,7 +17084,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -16967,7 +17105,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16979,7 +17117,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16992,7 +17130,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17020,7 +17158,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17032,7 +17170,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17045,7 +17183,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17075,7 +17213,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17087,7 +17225,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17100,7 +17238,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17132,7 +17270,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17144,7 +17282,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17157,7 +17295,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17204,7 +17342,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17216,7 +17354,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17229,7 +17367,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17294,7 +17432,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17306,7 +17444,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17319,7 +17457,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17346,7 +17484,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17358,7 +17496,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17371,7 +17509,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17391,7 +17529,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17403,7 +17541,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17416,7 +17554,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17436,7 +17574,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17448,7 +17586,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17461,7 +17599,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17480,7 +17618,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17492,7 +17630,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17505,7 +17643,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17518,7 +17656,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17530,7 +17668,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17543,7 +17681,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -17572,7 +17710,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17584,7 +17722,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17597,7 +17735,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -17655,7 +17793,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17667,7 +17805,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17680,7 +17818,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *AppSocket) GetName() string {
@@ -17714,7 +17852,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17726,7 +17864,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17739,7 +17877,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -17783,7 +17921,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17795,7 +17933,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17808,7 +17946,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -17857,7 +17995,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17869,7 +18007,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17882,7 +18020,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -17959,7 +18097,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17971,7 +18109,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17984,7 +18122,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18013,7 +18151,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18025,7 +18163,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18038,7 +18176,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18058,7 +18196,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18070,7 +18208,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18083,7 +18221,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18106,7 +18244,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18118,7 +18256,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18131,7 +18269,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18174,7 +18312,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18186,7 +18324,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18199,7 +18337,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18813,7 +18951,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xbb\b\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xda\b\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -18852,7 +18990,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x17\n" +
 	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused\x12\x15\n" +
-	"\x05alone\x18\xf4\x03 \x01(\bR\x05alone:\f\x8a\xb5\x18\b\b\n" +
+	"\x05alone\x18\xf4\x03 \x01(\bR\x05alone\x12\x1d\n" +
+	"\tabandoned\x18\x92\x04 \x01(\tR\tabandoned:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
@@ -19481,7 +19620,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x123\n" +
 	"\bsettings\x18\x03 \x01(\v2\x17.flow.v1.StagedSettingsR\bsettings\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xaa\x01\x10\x02\x18\x00 \x00\"i\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xaa\x01\x10\x02\x18\x00 \x00\"\xbc\x01\n" +
+	"\fExpectSocket\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\bfunction\x18\x03 \x01(\tR\bfunction\x12\x18\n" +
+	"\adurable\x18\x04 \x01(\bR\adurable\x12\x18\n" +
+	"\aedition\x18\x05 \x01(\rR\aedition\x12\x1b\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xb2\x01\x10\x02\x18\x00 \x01\"=\n" +
+	"\x0eAbandonSockets\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor:\r\x8a\xb5\x18\t\b\xb3\x01\x10\x02\x18\x00 \x01\"i\n" +
 	"\fDecideCanary\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1c\n" +
@@ -19923,7 +20071,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 203)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 205)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20085,74 +20233,76 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ReviewManifest)(nil),      // 157: flow.v1.ReviewManifest
 	(*StagedSettings)(nil),      // 158: flow.v1.StagedSettings
 	(*Rollback)(nil),            // 159: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 160: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 161: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 162: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 163: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 164: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 165: flow.v1.SocketPlace
-	(*Point)(nil),               // 166: flow.v1.Point
-	(*ModelChange)(nil),         // 167: flow.v1.ModelChange
-	(*Report)(nil),              // 168: flow.v1.Report
-	(*DeploymentReport)(nil),    // 169: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 170: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 171: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 172: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 173: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 174: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 175: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 176: flow.v1.ErrorInfo
-	(*Location)(nil),            // 177: flow.v1.Location
-	(*Reply)(nil),               // 178: flow.v1.Reply
-	(*Replies)(nil),             // 179: flow.v1.Replies
-	(*ChunkPut)(nil),            // 180: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 181: flow.v1.Enqueued
-	(*Changed)(nil),             // 182: flow.v1.Changed
-	(*Deliveries)(nil),          // 183: flow.v1.Deliveries
-	(*Completed)(nil),           // 184: flow.v1.Completed
-	(*CallReply)(nil),           // 185: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 186: flow.v1.DeadLetter
-	(*Start)(nil),               // 187: flow.v1.Start
-	(*Abort)(nil),               // 188: flow.v1.Abort
-	(*ImportActors)(nil),        // 189: flow.v1.ImportActors
-	(*ActorData)(nil),           // 190: flow.v1.ActorData
-	(*DueReminder)(nil),         // 191: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 192: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 193: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 194: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 195: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 196: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 197: flow.v1.MapInfo
-	(*MapRange)(nil),            // 198: flow.v1.MapRange
-	(*MapPage)(nil),             // 199: flow.v1.MapPage
-	(*Notified)(nil),            // 200: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 201: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 202: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 203: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 204: flow.v1.Ended
-	(*Manifest)(nil),            // 205: flow.v1.Manifest
-	(*AppSocket)(nil),           // 206: flow.v1.AppSocket
-	(*Progress)(nil),            // 207: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 208: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 209: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 210: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 211: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 212: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 213: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 214: flow.v1.LeaseBlobs
-	nil,                         // 215: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 216: flow.v1.FunctionKind
-	(*Code)(nil),                // 217: flow.v1.Code
-	(*ExternalCode)(nil),        // 218: flow.v1.ExternalCode
-	(*Object)(nil),              // 219: flow.v1.Object
-	(*Setting)(nil),             // 220: flow.v1.Setting
-	(*Webhook)(nil),             // 221: flow.v1.Webhook
-	(ArgumentKind)(0),           // 222: flow.v1.ArgumentKind
-	(Kind)(0),                   // 223: flow.v1.Kind
-	(*StoredCommit)(nil),        // 224: flow.v1.StoredCommit
-	(*Socket)(nil),              // 225: flow.v1.Socket
-	(*BuildProblem)(nil),        // 226: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 227: flow.v1.BackupStatus
+	(*ExpectSocket)(nil),        // 160: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 161: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 162: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 163: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 164: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 165: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 166: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 167: flow.v1.SocketPlace
+	(*Point)(nil),               // 168: flow.v1.Point
+	(*ModelChange)(nil),         // 169: flow.v1.ModelChange
+	(*Report)(nil),              // 170: flow.v1.Report
+	(*DeploymentReport)(nil),    // 171: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 172: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 173: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 174: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 175: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 176: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 177: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 178: flow.v1.ErrorInfo
+	(*Location)(nil),            // 179: flow.v1.Location
+	(*Reply)(nil),               // 180: flow.v1.Reply
+	(*Replies)(nil),             // 181: flow.v1.Replies
+	(*ChunkPut)(nil),            // 182: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 183: flow.v1.Enqueued
+	(*Changed)(nil),             // 184: flow.v1.Changed
+	(*Deliveries)(nil),          // 185: flow.v1.Deliveries
+	(*Completed)(nil),           // 186: flow.v1.Completed
+	(*CallReply)(nil),           // 187: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 188: flow.v1.DeadLetter
+	(*Start)(nil),               // 189: flow.v1.Start
+	(*Abort)(nil),               // 190: flow.v1.Abort
+	(*ImportActors)(nil),        // 191: flow.v1.ImportActors
+	(*ActorData)(nil),           // 192: flow.v1.ActorData
+	(*DueReminder)(nil),         // 193: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 194: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 195: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 196: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 197: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 198: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 199: flow.v1.MapInfo
+	(*MapRange)(nil),            // 200: flow.v1.MapRange
+	(*MapPage)(nil),             // 201: flow.v1.MapPage
+	(*Notified)(nil),            // 202: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 203: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 204: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 205: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 206: flow.v1.Ended
+	(*Manifest)(nil),            // 207: flow.v1.Manifest
+	(*AppSocket)(nil),           // 208: flow.v1.AppSocket
+	(*Progress)(nil),            // 209: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 210: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 211: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 212: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 213: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 214: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 215: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 216: flow.v1.LeaseBlobs
+	nil,                         // 217: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 218: flow.v1.FunctionKind
+	(*Code)(nil),                // 219: flow.v1.Code
+	(*ExternalCode)(nil),        // 220: flow.v1.ExternalCode
+	(*Object)(nil),              // 221: flow.v1.Object
+	(*Setting)(nil),             // 222: flow.v1.Setting
+	(*Webhook)(nil),             // 223: flow.v1.Webhook
+	(ArgumentKind)(0),           // 224: flow.v1.ArgumentKind
+	(Kind)(0),                   // 225: flow.v1.Kind
+	(*StoredCommit)(nil),        // 226: flow.v1.StoredCommit
+	(*Socket)(nil),              // 227: flow.v1.Socket
+	(*BuildProblem)(nil),        // 228: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 229: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20166,8 +20316,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	216, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	207, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	218, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	209, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -20212,20 +20362,20 @@ var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	109, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	207, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	209, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	60,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	217, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	219, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	70,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	68,  // 61: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	69,  // 62: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	69,  // 63: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	217, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	219, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	88,  // 65: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	89,  // 66: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
 	150, // 67: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	87,  // 68: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	75,  // 69: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	216, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	218, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	102, // 71: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	75,  // 72: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	77,  // 73: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -20236,7 +20386,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	83,  // 78: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	80,  // 79: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	79,  // 80: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	176, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	178, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	92,  // 82: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	95,  // 83: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	25,  // 84: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -20248,7 +20398,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	148, // 90: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
 	113, // 91: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	112, // 92: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	195, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	197, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	23,  // 94: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	13,  // 95: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
 	111, // 96: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
@@ -20270,7 +20420,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	117, // 112: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
 	117, // 113: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	119, // 114: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	216, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	218, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	120, // 116: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
 	25,  // 117: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	126, // 118: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
@@ -20279,106 +20429,107 @@ var file_messages_commands_proto_depIdxs = []int32{
 	133, // 121: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
 	148, // 122: flow.v1.BeginErasure.by:type_name -> flow.v1.By
 	139, // 123: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	215, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	218, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	218, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	217, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	220, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	220, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
 	139, // 127: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	219, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
+	221, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
 	149, // 129: flow.v1.Create.functions:type_name -> flow.v1.Function
-	206, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	208, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
 	148, // 131: flow.v1.Create.by:type_name -> flow.v1.By
 	150, // 132: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	216, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	220, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	221, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	222, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	223, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	219, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
+	218, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	222, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	223, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	224, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	225, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	221, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
 	149, // 139: flow.v1.Update.functions:type_name -> flow.v1.Function
-	206, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	208, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
 	148, // 141: flow.v1.Update.by:type_name -> flow.v1.By
 	158, // 142: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	223, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	225, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
 	148, // 144: flow.v1.Delete.by:type_name -> flow.v1.By
-	224, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	226, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
 	148, // 146: flow.v1.StoreCommit.by:type_name -> flow.v1.By
 	148, // 147: flow.v1.DropRepository.by:type_name -> flow.v1.By
 	148, // 148: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	223, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	194, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	225, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	196, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
 	148, // 151: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	176, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	225, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	225, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	178, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	227, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	227, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
 	158, // 155: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
 	148, // 156: flow.v1.Rollback.by:type_name -> flow.v1.By
-	162, // 157: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	167, // 158: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	148, // 159: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	165, // 160: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	166, // 161: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	147, // 162: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	151, // 163: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	152, // 164: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	169, // 165: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	219, // 166: flow.v1.Report.workers:type_name -> flow.v1.Object
-	205, // 167: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	226, // 168: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	205, // 169: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	174, // 170: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	227, // 171: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	174, // 172: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 173: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	177, // 174: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	176, // 175: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	181, // 176: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	182, // 177: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	184, // 178: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	185, // 179: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	179, // 180: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	180, // 181: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	193, // 182: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	86,  // 183: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	210, // 184: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	178, // 185: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 186: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	219, // 187: flow.v1.Changed.object:type_name -> flow.v1.Object
-	183, // 188: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	219, // 189: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 190: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 191: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	124, // 192: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	127, // 193: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 194: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 195: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 196: flow.v1.Start.again:type_name -> flow.v1.Again
-	217, // 197: flow.v1.Start.code:type_name -> flow.v1.Code
-	216, // 198: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	118, // 199: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	197, // 200: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	190, // 201: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	191, // 202: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	195, // 203: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 204: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	192, // 205: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	196, // 206: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	196, // 207: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	76,  // 208: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 209: flow.v1.Ended.call:type_name -> flow.v1.Call
-	149, // 210: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	206, // 211: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	205, // 212: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	225, // 213: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	208, // 214: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	208, // 215: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	209, // 216: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	209, // 217: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	209, // 218: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	219, // [219:219] is the sub-list for method output_type
-	219, // [219:219] is the sub-list for method input_type
-	219, // [219:219] is the sub-list for extension type_name
-	219, // [219:219] is the sub-list for extension extendee
-	0,   // [0:219] is the sub-list for field type_name
+	148, // 157: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	164, // 158: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	169, // 159: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	148, // 160: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	167, // 161: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	168, // 162: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	147, // 163: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	151, // 164: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	152, // 165: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	171, // 166: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	221, // 167: flow.v1.Report.workers:type_name -> flow.v1.Object
+	207, // 168: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	228, // 169: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	207, // 170: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	176, // 171: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	229, // 172: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	176, // 173: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 174: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	179, // 175: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	178, // 176: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	183, // 177: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	184, // 178: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	186, // 179: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	187, // 180: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	181, // 181: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	182, // 182: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	195, // 183: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	86,  // 184: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	212, // 185: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	180, // 186: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 187: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	221, // 188: flow.v1.Changed.object:type_name -> flow.v1.Object
+	185, // 189: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	221, // 190: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 191: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 192: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	124, // 193: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	127, // 194: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 195: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 196: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 197: flow.v1.Start.again:type_name -> flow.v1.Again
+	219, // 198: flow.v1.Start.code:type_name -> flow.v1.Code
+	218, // 199: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	118, // 200: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	199, // 201: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	192, // 202: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	193, // 203: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	197, // 204: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 205: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	194, // 206: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	198, // 207: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	198, // 208: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	76,  // 209: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 210: flow.v1.Ended.call:type_name -> flow.v1.Call
+	149, // 211: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	208, // 212: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	207, // 213: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	227, // 214: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	210, // 215: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	210, // 216: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	211, // 217: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	211, // 218: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	211, // 219: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	220, // [220:220] is the sub-list for method output_type
+	220, // [220:220] is the sub-list for method input_type
+	220, // [220:220] is the sub-list for extension type_name
+	220, // [220:220] is the sub-list for extension extendee
+	0,   // [0:220] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -20401,12 +20552,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[96].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[154].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[156].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[165].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[167].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -20424,7 +20575,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   203,
+			NumMessages:   205,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

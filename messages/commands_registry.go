@@ -99,6 +99,8 @@ const (
 	CommandRollback            CommandType = 170
 	CommandDecideCanary        CommandType = 171
 	CommandReviewManifest      CommandType = 173
+	CommandExpectSocket        CommandType = 178
+	CommandAbandonSockets      CommandType = 179
 	CommandRecordBackup        CommandType = 180
 	CommandPruneIndexes        CommandType = 186
 	CommandBeginErasure        CommandType = 190
@@ -206,6 +208,8 @@ var commands = [...]description{
 	CommandRollback:            {make: func() proto.Message { return new(Rollback) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandDecideCanary:        {make: func() proto.Message { return new(DecideCanary) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandReviewManifest:      {make: func() proto.Message { return new(ReviewManifest) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandExpectSocket:        {make: func() proto.Message { return new(ExpectSocket) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandAbandonSockets:      {make: func() proto.Message { return new(AbandonSockets) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRecordBackup:        {make: func() proto.Message { return new(RecordBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandPruneIndexes:        {make: func() proto.Message { return new(PruneIndexes) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandBeginErasure:        {make: func() proto.Message { return new(BeginErasure) }, group: CommandGroup_META, brings: false, repeatable: true},
@@ -408,6 +412,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandDecideCanary, true
 	case *ReviewManifest:
 		return CommandReviewManifest, true
+	case *ExpectSocket:
+		return CommandExpectSocket, true
+	case *AbandonSockets:
+		return CommandAbandonSockets, true
 	case *RecordBackup:
 		return CommandRecordBackup, true
 	case *PruneIndexes:

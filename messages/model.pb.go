@@ -1143,7 +1143,10 @@ type Processor struct {
 	NodeCpus int32 `protobuf:"varint,501,opt,name=node_cpus,json=nodeCpus,proto3" json:"node_cpus,omitempty"`
 	// With `auto`, `nodeConcurrency` and a quota, the number of calls that fit into `target` CPUs at
 	// their measured CPU use. 0 until that has been measured.
-	CallTarget    int32 `protobuf:"varint,502,opt,name=call_target,json=callTarget,proto3" json:"call_target,omitempty"`
+	CallTarget int32 `protobuf:"varint,502,opt,name=call_target,json=callTarget,proto3" json:"call_target,omitempty"`
+	// How long calls can wait for a socket that the processor's code does not declare yet, in
+	// milliseconds from the socket's first call. If 0, such calls are rejected.
+	WaitForCode   int64 `protobuf:"varint,530,opt,name=wait_for_code,json=waitForCode,proto3" json:"wait_for_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1780,6 +1783,13 @@ func (x *Processor) GetCallTarget() int32 {
 	return 0
 }
 
+func (x *Processor) GetWaitForCode() int64 {
+	if x != nil {
+		return x.WaitForCode
+	}
+	return 0
+}
+
 // The trial of a new commit on a share of a processor's runs.
 type CanaryRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2392,7 +2402,10 @@ type Socket struct {
 	// calls that have started continue.
 	CallsPaused bool `protobuf:"varint,470,opt,name=calls_paused,json=callsPaused,proto3" json:"calls_paused,omitempty"`
 	// Whether each call has a process of its own, even if the project has the setting `concurrency`.
-	Alone         bool `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`
+	Alone bool `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`
+	// Whether the socket was created for calls that wait for its code. It starts no call until a
+	// version declares it.
+	Expected      bool `protobuf:"varint,530,opt,name=expected,proto3" json:"expected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2738,6 +2751,13 @@ func (x *Socket) GetCallsPaused() bool {
 func (x *Socket) GetAlone() bool {
 	if x != nil {
 		return x.Alone
+	}
+	return false
+}
+
+func (x *Socket) GetExpected() bool {
+	if x != nil {
+		return x.Expected
 	}
 	return false
 }
@@ -6407,7 +6427,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xee\x18\n" +
+	"\"\x99\x19\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -6507,7 +6527,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x10node_concurrency\x18\xf4\x03 \x01(\x05R\x0fnodeConcurrency\x12\x1c\n" +
 	"\tnode_cpus\x18\xf5\x03 \x01(\x05R\bnodeCpus\x12 \n" +
 	"\vcall_target\x18\xf6\x03 \x01(\x05R\n" +
-	"callTarget\x1a<\n" +
+	"callTarget\x12)\n" +
+	"\rwait_for_code\x18\x92\x04 \x01(\x03B\x04\x98\xb5\x18\x01R\vwaitForCode\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
@@ -6561,7 +6582,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xc5\f\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xe2\f\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6614,7 +6635,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAhead\x12(\n" +
 	"\fcalls_paused\x18\xd6\x03 \x01(\bB\x04\x98\xb5\x18\x01R\vcallsPaused\x12\x1b\n" +
-	"\x05alone\x18\xf4\x03 \x01(\bB\x04\x98\xb5\x18\x01R\x05aloneB\n" +
+	"\x05alone\x18\xf4\x03 \x01(\bB\x04\x98\xb5\x18\x01R\x05alone\x12\x1b\n" +
+	"\bexpected\x18\x92\x04 \x01(\bR\bexpectedB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +

@@ -5967,6 +5967,8 @@ type SocketActivity struct {
 	FailedAttempts int64                  `protobuf:"varint,9,opt,name=failed_attempts,json=failedAttempts,proto3" json:"failed_attempts,omitempty"` // since the last success
 	BlockedWait    int64                  `protobuf:"varint,10,opt,name=blocked_wait,json=blockedWait,proto3" json:"blocked_wait,omitempty"`         // the longest time that a key has waited behind a retry, in microseconds
 	Stalled        int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`
+	LostCall       []byte                 `protobuf:"bytes,12,opt,name=lost_call,json=lostCall,proto3" json:"lost_call,omitempty"` // the unfinished call that has lost the most nodes, if that is at least two
+	Losses         uint32                 `protobuf:"varint,13,opt,name=losses,proto3" json:"losses,omitempty"`                    // of lost_call
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6074,6 +6076,20 @@ func (x *SocketActivity) GetBlockedWait() int64 {
 func (x *SocketActivity) GetStalled() int64 {
 	if x != nil {
 		return x.Stalled
+	}
+	return 0
+}
+
+func (x *SocketActivity) GetLostCall() []byte {
+	if x != nil {
+		return x.LostCall
+	}
+	return nil
+}
+
+func (x *SocketActivity) GetLosses() uint32 {
+	if x != nil {
+		return x.Losses
 	}
 	return 0
 }
@@ -8704,6 +8720,59 @@ func (x *LeaseStatus) GetRefers() bool {
 	return false
 }
 
+// StoredExpectations is the model's record of a processor's expected sockets.
+type StoredExpectations struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"`     // IDs, oldest first
+	Abandoned     []string               `protobuf:"bytes,2,rep,name=abandoned,proto3" json:"abandoned,omitempty"` // names that have waited too long since the last takeover, oldest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredExpectations) Reset() {
+	*x = StoredExpectations{}
+	mi := &file_messages_peer_proto_msgTypes[113]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredExpectations) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredExpectations) ProtoMessage() {}
+
+func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[113]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredExpectations.ProtoReflect.Descriptor instead.
+func (*StoredExpectations) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{113}
+}
+
+func (x *StoredExpectations) GetSockets() []string {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+func (x *StoredExpectations) GetAbandoned() []string {
+	if x != nil {
+		return x.Abandoned
+	}
+	return nil
+}
+
 var File_messages_peer_proto protoreflect.FileDescriptor
 
 const file_messages_peer_proto_rawDesc = "" +
@@ -9167,7 +9236,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +
-	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xd4\x02\n" +
+	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\x89\x03\n" +
 	"\x0eSocketActivity\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x03R\tcompleted\x12\x16\n" +
@@ -9182,7 +9251,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x0ffailed_attempts\x18\t \x01(\x03R\x0efailedAttempts\x12!\n" +
 	"\fblocked_wait\x18\n" +
 	" \x01(\x03R\vblockedWait\x12\x18\n" +
-	"\astalled\x18\v \x01(\x03R\astalled\"K\n" +
+	"\astalled\x18\v \x01(\x03R\astalled\x12\x1b\n" +
+	"\tlost_call\x18\f \x01(\fR\blostCall\x12\x16\n" +
+	"\x06losses\x18\r \x01(\rR\x06losses\"K\n" +
 	"\fPrintedQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12'\n" +
 	"\x05after\x18\x02 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xbf\x01\n" +
@@ -9392,7 +9463,10 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06values\x18\x04 \x03(\fR\x06values\"9\n" +
 	"\vLeaseStatus\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12\x16\n" +
-	"\x06refers\x18\x02 \x01(\bR\x06refersB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\x06refers\x18\x02 \x01(\bR\x06refers\"L\n" +
+	"\x12StoredExpectations\x12\x18\n" +
+	"\asockets\x18\x01 \x03(\tR\asockets\x12\x1c\n" +
+	"\tabandoned\x18\x02 \x03(\tR\tabandonedB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_peer_proto_rawDescOnce sync.Once
@@ -9406,7 +9480,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -9521,66 +9595,67 @@ var file_messages_peer_proto_goTypes = []any{
 	(*CallClaim)(nil),               // 110: flow.v1.CallClaim
 	(*LeaseQuery)(nil),              // 111: flow.v1.LeaseQuery
 	(*LeaseStatus)(nil),             // 112: flow.v1.LeaseStatus
-	nil,                             // 113: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 114: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 115: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 116: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 117: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 118: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 119: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 120: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 121: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 122: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 123: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 124: flow.v1.RepairCall
-	(*GetDemandRequest)(nil),        // 125: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 126: flow.v1.Sight
-	(CallState)(0),                  // 127: flow.v1.CallState
-	(*Progress)(nil),                // 128: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 129: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 130: flow.v1.DeadLetter
-	(*Call)(nil),                    // 131: flow.v1.Call
-	(*Gate)(nil),                    // 132: flow.v1.Gate
-	(*ScheduleState)(nil),           // 133: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 134: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 135: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 136: flow.v1.Replies
-	(*SinkProgress)(nil),            // 137: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 138: flow.v1.SourceReport
-	(*Pressure)(nil),                // 139: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 140: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 141: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 142: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 143: flow.v1.Journal
-	(*MapPage)(nil),                 // 144: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 145: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 146: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 147: flow.v1.BlobRecords
-	(*Recording)(nil),               // 148: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 149: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 150: flow.v1.EraseActor
-	(*ActorData)(nil),               // 151: flow.v1.ActorData
-	(*Start)(nil),                   // 152: flow.v1.Start
-	(*Enqueue)(nil),                 // 153: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 154: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 155: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 156: flow.v1.Notice
-	(*LogPlace)(nil),                // 157: flow.v1.LogPlace
-	(*Manifest)(nil),                // 158: flow.v1.Manifest
-	(*Code)(nil),                    // 159: flow.v1.Code
-	(*Function)(nil),                // 160: flow.v1.Function
-	(*MapRange)(nil),                // 161: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 162: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 163: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 164: flow.v1.Object
-	(*Repository)(nil),              // 165: flow.v1.Repository
-	(*SetUpload)(nil),               // 166: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 167: flow.v1.BlobRecord
+	(*StoredExpectations)(nil),      // 113: flow.v1.StoredExpectations
+	nil,                             // 114: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 115: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 116: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 117: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 118: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 119: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 120: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 121: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 122: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 123: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 124: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 125: flow.v1.RepairCall
+	(*GetDemandRequest)(nil),        // 126: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 127: flow.v1.Sight
+	(CallState)(0),                  // 128: flow.v1.CallState
+	(*Progress)(nil),                // 129: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 130: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 131: flow.v1.DeadLetter
+	(*Call)(nil),                    // 132: flow.v1.Call
+	(*Gate)(nil),                    // 133: flow.v1.Gate
+	(*ScheduleState)(nil),           // 134: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 135: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 136: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 137: flow.v1.Replies
+	(*SinkProgress)(nil),            // 138: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 139: flow.v1.SourceReport
+	(*Pressure)(nil),                // 140: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 141: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 142: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 143: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 144: flow.v1.Journal
+	(*MapPage)(nil),                 // 145: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 146: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 147: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 148: flow.v1.BlobRecords
+	(*Recording)(nil),               // 149: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 150: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 151: flow.v1.EraseActor
+	(*ActorData)(nil),               // 152: flow.v1.ActorData
+	(*Start)(nil),                   // 153: flow.v1.Start
+	(*Enqueue)(nil),                 // 154: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 155: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 156: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 157: flow.v1.Notice
+	(*LogPlace)(nil),                // 158: flow.v1.LogPlace
+	(*Manifest)(nil),                // 159: flow.v1.Manifest
+	(*Code)(nil),                    // 160: flow.v1.Code
+	(*Function)(nil),                // 161: flow.v1.Function
+	(*MapRange)(nil),                // 162: flow.v1.MapRange
+	(*ActorFilter)(nil),             // 163: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 164: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 165: flow.v1.Object
+	(*Repository)(nil),              // 166: flow.v1.Repository
+	(*SetUpload)(nil),               // 167: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 168: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	116, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	117, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	117, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	118, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -9589,22 +9664,22 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	63,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	64,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	118, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	119, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	119, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	120, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	120, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	121, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	121, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	122, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
 	85,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	122, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	123, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	124, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	123, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	124, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	125, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
 	89,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
 	86,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	33,  // 29: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
@@ -9622,102 +9697,102 @@ var file_messages_peer_proto_depIdxs = []int32{
 	20,  // 41: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
 	111, // 42: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
 	90,  // 43: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	125, // 44: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	117, // 45: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	126, // 44: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	118, // 45: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
 	9,   // 46: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	126, // 47: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	113, // 48: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	114, // 49: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	127, // 50: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	128, // 51: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	115, // 52: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	127, // 47: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	114, // 48: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	115, // 49: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	128, // 50: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	129, // 51: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	116, // 52: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	19,  // 53: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	16,  // 54: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	129, // 55: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	130, // 56: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	131, // 57: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	130, // 55: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	131, // 56: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	132, // 57: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	38,  // 58: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	39,  // 59: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	132, // 60: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	133, // 60: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	25,  // 61: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	133, // 62: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	134, // 62: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	30,  // 63: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	28,  // 64: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	134, // 65: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	135, // 66: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	136, // 67: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	137, // 68: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	138, // 69: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	139, // 70: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	135, // 65: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	136, // 66: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	137, // 67: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	138, // 68: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	139, // 69: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	140, // 70: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	11,  // 71: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	18,  // 72: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	140, // 73: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	141, // 74: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	142, // 75: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	143, // 76: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	116, // 77: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	141, // 73: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	142, // 74: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	143, // 75: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	144, // 76: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	117, // 77: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
 	91,  // 78: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
 	88,  // 79: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
 	34,  // 80: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
 	35,  // 81: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
 	37,  // 82: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	144, // 83: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	145, // 84: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	145, // 83: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	146, // 84: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	70,  // 85: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	74,  // 86: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	76,  // 87: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	9,   // 88: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	146, // 89: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	147, // 90: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	147, // 89: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	148, // 90: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
 	106, // 91: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	148, // 92: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	149, // 92: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
 	93,  // 93: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
 	112, // 94: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	149, // 95: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	150, // 96: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	151, // 97: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	150, // 95: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	151, // 96: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	152, // 97: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
 	36,  // 98: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	131, // 99: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	131, // 100: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	131, // 101: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	152, // 102: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	132, // 99: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	132, // 100: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	132, // 101: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	153, // 102: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	48,  // 103: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	48,  // 104: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	153, // 105: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	131, // 106: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	154, // 105: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	132, // 106: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	55,  // 107: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	154, // 108: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	155, // 109: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	156, // 110: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	155, // 108: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	156, // 109: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	157, // 110: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	71,  // 111: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
 	72,  // 112: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	157, // 113: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	157, // 114: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	128, // 115: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	158, // 116: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	158, // 117: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	159, // 118: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	160, // 119: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	158, // 113: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	158, // 114: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	129, // 115: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	159, // 116: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	159, // 117: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	160, // 118: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	161, // 119: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
 	82,  // 120: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	159, // 121: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	161, // 122: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	162, // 123: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	160, // 121: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	162, // 122: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	163, // 123: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
 	86,  // 124: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	159, // 125: flow.v1.Pin.code:type_name -> flow.v1.Code
-	163, // 126: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	160, // 125: flow.v1.Pin.code:type_name -> flow.v1.Code
+	164, // 126: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
 	96,  // 127: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
 	96,  // 128: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	155, // 129: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	164, // 130: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	165, // 131: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	156, // 129: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	165, // 130: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	166, // 131: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
 	100, // 132: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	164, // 133: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	165, // 133: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
 	99,  // 134: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	164, // 135: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	164, // 136: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	164, // 137: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	166, // 138: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	167, // 139: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	165, // 135: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	165, // 136: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	165, // 137: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	167, // 138: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	168, // 139: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
 	17,  // 140: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
 	141, // [141:141] is the sub-list for method output_type
 	141, // [141:141] is the sub-list for method input_type
@@ -9797,7 +9872,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   116,
+			NumMessages:   117,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -6,4 +6,6 @@ const (
 	WarningBlocked  = "blocked"
 	WarningStalled  = "stalled"
 	WarningPaused   = "paused"
+	WarningExpected = "expected"
+	WarningNodeLoss = "node_loss"
 )

@@ -119,6 +119,8 @@ const (
 	TasksFollowProcedure = "/flow.v1.Tasks/Follow"
 	// TasksGetEditionProcedure is the fully-qualified name of the Tasks's GetEdition RPC.
 	TasksGetEditionProcedure = "/flow.v1.Tasks/GetEdition"
+	// TasksExpectSocketProcedure is the fully-qualified name of the Tasks's ExpectSocket RPC.
+	TasksExpectSocketProcedure = "/flow.v1.Tasks/ExpectSocket"
 	// ObjectsCreateProcedure is the fully-qualified name of the Objects's Create RPC.
 	ObjectsCreateProcedure = "/flow.v1.Objects/Create"
 	// ObjectsUpdateProcedure is the fully-qualified name of the Objects's Update RPC.
@@ -373,6 +375,11 @@ type TasksClient interface {
 	// Returns the edition of the code that a socket runs. The edition decides how values are
 	// converted. Requires only the permission to call the socket.
 	GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error)
+	// Lets calls wait for a socket that no code declares yet, on a processor with `waitForCode`. Use
+	// it after a `not_found` error, and only if the caller has the function's code. Until a version
+	// declares the socket, it accepts only calls that use its ID. Requires the permission to call
+	// the socket, and feature level 13.
+	ExpectSocket(context.Context, *connect.Request[messages.ExpectSocketRequest]) (*connect.Response[messages.ExpectSocketResponse], error)
 }
 
 // NewTasksClient constructs a client for the flow.v1.Tasks service. By default, it uses the Connect
@@ -566,6 +573,12 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			connect.WithSchema(tasksMethods.ByName("GetEdition")),
 			connect.WithClientOptions(opts...),
 		),
+		expectSocket: connect.NewClient[messages.ExpectSocketRequest, messages.ExpectSocketResponse](
+			httpClient,
+			baseURL+TasksExpectSocketProcedure,
+			connect.WithSchema(tasksMethods.ByName("ExpectSocket")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -601,6 +614,7 @@ type tasksClient struct {
 	logs          *connect.Client[messages.LogsRequest, messages.LogsResponse]
 	follow        *connect.Client[messages.FollowRequest, messages.LogPiece]
 	getEdition    *connect.Client[messages.GetEditionRequest, messages.GetEditionResponse]
+	expectSocket  *connect.Client[messages.ExpectSocketRequest, messages.ExpectSocketResponse]
 }
 
 // Run calls flow.v1.Tasks.Run.
@@ -753,6 +767,11 @@ func (c *tasksClient) GetEdition(ctx context.Context, req *connect.Request[messa
 	return c.getEdition.CallUnary(ctx, req)
 }
 
+// ExpectSocket calls flow.v1.Tasks.ExpectSocket.
+func (c *tasksClient) ExpectSocket(ctx context.Context, req *connect.Request[messages.ExpectSocketRequest]) (*connect.Response[messages.ExpectSocketResponse], error) {
+	return c.expectSocket.CallUnary(ctx, req)
+}
+
 // TasksHandler is an implementation of the flow.v1.Tasks service.
 type TasksHandler interface {
 	// Submits a call and waits for it to complete. If the call fails, the response has the state
@@ -828,6 +847,11 @@ type TasksHandler interface {
 	// Returns the edition of the code that a socket runs. The edition decides how values are
 	// converted. Requires only the permission to call the socket.
 	GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error)
+	// Lets calls wait for a socket that no code declares yet, on a processor with `waitForCode`. Use
+	// it after a `not_found` error, and only if the caller has the function's code. Until a version
+	// declares the socket, it accepts only calls that use its ID. Requires the permission to call
+	// the socket, and feature level 13.
+	ExpectSocket(context.Context, *connect.Request[messages.ExpectSocketRequest]) (*connect.Response[messages.ExpectSocketResponse], error)
 }
 
 // NewTasksHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -1017,6 +1041,12 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		connect.WithSchema(tasksMethods.ByName("GetEdition")),
 		connect.WithHandlerOptions(opts...),
 	)
+	tasksExpectSocketHandler := connect.NewUnaryHandler(
+		TasksExpectSocketProcedure,
+		svc.ExpectSocket,
+		connect.WithSchema(tasksMethods.ByName("ExpectSocket")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Tasks/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case TasksRunProcedure:
@@ -1079,6 +1109,8 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksFollowHandler.ServeHTTP(w, r)
 		case TasksGetEditionProcedure:
 			tasksGetEditionHandler.ServeHTTP(w, r)
+		case TasksExpectSocketProcedure:
+			tasksExpectSocketHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -1206,6 +1238,10 @@ func (UnimplementedTasksHandler) Follow(context.Context, *connect.Request[messag
 
 func (UnimplementedTasksHandler) GetEdition(context.Context, *connect.Request[messages.GetEditionRequest]) (*connect.Response[messages.GetEditionResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.GetEdition is not implemented"))
+}
+
+func (UnimplementedTasksHandler) ExpectSocket(context.Context, *connect.Request[messages.ExpectSocketRequest]) (*connect.Response[messages.ExpectSocketResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.ExpectSocket is not implemented"))
 }
 
 // ObjectsClient is a client for the flow.v1.Objects service.

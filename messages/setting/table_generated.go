@@ -43,6 +43,8 @@ var Processor = []Setting{
 		Help: "try each new commit on a share of the runs first, as SHARE[,TIME], such as 10%,15m; the share is 1% to 50%, and the time defaults to 10m; 0 clears this setting, and promotes a running canary"},
 	{Name: "external", Field: "processor.external", Form: messages.SettingOptions_BOOLEAN, Default: "false", Topic: "Code", UpdateOnly: true, Kept: true,
 		Help: "run the code that nodes started with 'flow-node worker' bring, instead of code from git; to move back, pass 'no' and --gitrepo"},
+	{Name: "wait_for_code", Field: "processor.wait_for_code", Form: messages.SettingOptions_DURATION, Default: "0", Topic: "Code", Wide: true, Kept: true,
+		Help: "how long calls of a new Celery or Python task can wait for external nodes to bring its code, such as 24h; they then become dead letters; 0 rejects such calls (default 0)"},
 	{Name: "requirements", Field: "processor.requirements", Form: messages.SettingOptions_REQUIREMENTS, Short: "rq", Topic: "Environment",
 		Help: "pip requirements file, either on this machine or in the repository (default the requirements.txt nearest to the module)"},
 	{Name: "build", Field: "processor.build", Form: messages.SettingOptions_TEXT, Topic: "Environment",

@@ -141,6 +141,8 @@ var methods = map[string]Rule{
 
 	tasks + "GetEdition": socket[*messages.GetEditionRequest](RunTask),
 
+	tasks + "ExpectSocket": {who: authenticated}, // the handler checks RUN_TASK on the socket that it would create
+
 	tasks + "Result":  call[*messages.ResultRequest](readSocket),
 	tasks + "Results": requires(func(m *messages.ResultsRequest) []Need { return []Need{onCall(m.First, readSocket)} }),
 	tasks + "GetCall": call[*messages.GetCallRequest](readSocket),

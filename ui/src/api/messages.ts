@@ -32,6 +32,7 @@ export interface Methods {
   "Tasks/Logs": { request: LogsRequest; response: LogsResponse };
   "Tasks/Follow": { request: FollowRequest; response: LogPiece };
   "Tasks/GetEdition": { request: GetEditionRequest; response: GetEditionResponse };
+  "Tasks/ExpectSocket": { request: ExpectSocketRequest; response: ExpectSocketResponse };
   "Objects/Create": { request: CreateRequest; response: ObjectResponse };
   "Objects/Update": { request: UpdateRequest; response: ObjectResponse };
   "Objects/Delete": { request: DeleteRequest; response: ObjectResponse };
@@ -821,6 +822,20 @@ export interface GetEditionResponse {
   projectEdition?: number;
 }
 
+export interface ExpectSocketRequest {
+  socket?: string;
+  app?: string;
+  queue?: string;
+  durable?: boolean;
+  edition?: number;
+}
+
+export interface ExpectSocketResponse {
+  id?: string;
+  processor?: string;
+  until?: string;
+}
+
 export interface CreateRequest {
   object?: Object;
 }
@@ -968,6 +983,7 @@ export interface Processor {
   nodeConcurrency?: number;
   nodeCpus?: number;
   callTarget?: number;
+  waitForCode?: string;
 }
 
 export interface Code {
@@ -1046,6 +1062,7 @@ export interface Socket {
   runAhead?: boolean;
   callsPaused?: boolean;
   alone?: boolean;
+  expected?: boolean;
 }
 
 export interface Plug {
@@ -2847,6 +2864,7 @@ export interface HealthReport {
   backlog?: number;
   warnings?: SocketWarning[];
   totalWarnings?: number;
+  unserved?: UnservedQueue[];
 }
 
 export interface SocketHealth {
@@ -2864,6 +2882,15 @@ export interface SocketWarning {
   socket?: string;
   kind?: string;
   reason?: string;
+  call?: string;
+}
+
+export interface UnservedQueue {
+  processor?: string;
+  queue?: string;
+  queued?: string;
+  wait?: string;
+  lostNode?: string;
 }
 
 export interface GetDemandRequest {
