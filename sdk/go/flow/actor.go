@@ -24,13 +24,21 @@ type actor struct {
 }
 
 func loadActor(blobs blobStore, functions app, f *function, c *callContext) (*actor, error) {
+	a, err := newActor(functions, f, c)
+	if err == nil {
+		a.state, err = loadState(blobs, f.state, c.State, c.Kind != kindMethod || f.lifecycle != nil)
+	}
+	return a, err
+}
+
+// newActor returns an actor without its state.
+func newActor(functions app, f *function, c *callContext) (*actor, error) {
 	for _, m := range c.Maps {
 		if m.Entries > 0 && hasField(f.state, m.Name) {
 			return nil, rejectf(ErrBadValue, "%s is a stored map, but %v declares it as a field; give the field a new name", m.Name, f.state)
 		}
 	}
-	s, err := loadState(blobs, f.state, c.State, c.Kind != kindMethod)
-	return &actor{id: c.ActorID, subject: c.Subject, class: classOf(f.name), app: functions, function: f, state: s}, err
+	return &actor{id: c.ActorID, subject: c.Subject, class: classOf(f.name), app: functions, function: f}, nil
 }
 
 func hasField(t reflect.Type, name string) bool {

@@ -51,6 +51,7 @@ func TestAMethodCommitsAllOrNothing(t *testing.T) {
 			return none{}, nil
 		}, flow.Expire(24*time.Hour)),
 		flow.HandleTask(child, func(context.Context, any) (none, error) { children.Add(1); return none{}, nil })), t.Context()
+	equal(t, must(peek.Run(ctx, n.Client, "a", "read")), 0) // the class has now reached its partition
 	post(t, n, "Actors/Set", map[string]any{"class": "t.Stock", "actorId": "a", "state": `{"held": 1, "newer": [1.0]}`})
 	equal(t, must(peek.Run(ctx, n.Client, "a", "read")), 1)
 	is(t, errorOf(act.Run(ctx, n.Client, "a", "fail")), ErrDeclined)

@@ -52,6 +52,7 @@ type callContext struct {
 	ActorID           string `json:"actor_id"`
 	Subject           string
 	RunAhead          bool `json:"run_ahead"`
+	SlowLoad          bool `json:"slow_load"`
 	State, Checkpoint raw
 	Maps              []mapInfo
 	Turn              *turn

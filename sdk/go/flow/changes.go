@@ -16,6 +16,7 @@ type changes struct {
 	Maps          map[string][][]raw `json:"maps,omitempty"`
 	Notifications []raw              `json:"notifications,omitempty"`
 	Requests      []*request         `json:"requests,omitempty"`
+	LoadTime      int64              `json:"load_time,omitempty"`
 	*turnChanges
 }
 

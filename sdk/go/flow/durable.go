@@ -37,6 +37,7 @@ type Durable struct {
 	version  int // of the replay rules
 	function *function
 	actor    *actor                  // nil unless it is a method
+	instance *instance               // nil unless its class has HandleActor
 	live     atomic.Pointer[attempt] // runs the current turn; nil during a replay
 
 	// The function's goroutine and the runner take turns with the remaining fields.

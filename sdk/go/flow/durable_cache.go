@@ -75,6 +75,9 @@ func (c *durableCache) evictAll() {
 func (e *cacheEntry) evict() {
 	if e.durable != nil {
 		e.durable.evict()
+		if i := e.durable.instance; i != nil {
+			go i.release(false) // the caller may hold the cache's lock
+		}
 		e.durable = nil
 	}
 }
@@ -90,6 +93,7 @@ func (r *runner) runDurable(a *attempt, f *function) wire.Response {
 	defer r.durables.release(e)
 	step, response := e.resume(a, f)
 	if step != nil {
+		defer a.parent.instance.release(false)
 		return responseOf(step(a))
 	}
 	return response
@@ -121,6 +125,7 @@ func (e *cacheEntry) resume(a *attempt, f *function) (func(*attempt) ([]byte, er
 		return nil, response
 	case d.open[request] != nil && d.open[request].step != nil:
 		a.parent, d.stepRan = d, true
+		d.instance.retain()
 		return d.open[request].step, wire.Response{}
 	default:
 		err = d.mismatch("", "the replayed function did not request the step "+a.context.Step.Name)
@@ -149,7 +154,9 @@ func (e *cacheEntry) catchUp(a *attempt, f *function) (missing int, err error) {
 		if t.Number != 1 && (len(t.History) == 0 || t.History[0].Number != 1) {
 			return 1, nil
 		}
-		e.durable = newDurable(e.id, f, a)
+		if e.durable, err = newDurable(e.id, f, a); err != nil {
+			return 0, err
+		}
 	}
 	d := e.durable
 	for _, recorded := range t.History {

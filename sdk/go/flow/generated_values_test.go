@@ -223,7 +223,7 @@ func valuePositions(t *testing.T) map[string]func(*attempt, reflect.Value) (any,
 		"state": func(a *attempt, v reflect.Value) (any, error) {
 			box := reflect.New(reflect.StructOf([]reflect.StructField{{Name: "V", Type: v.Type().Elem()}}))
 			box.Elem().Field(0).Set(v.Elem())
-			text, err := state{value: box.Interface()}.changed(a)
+			text, err := (&state{value: box.Interface()}).changed(a)
 			if err != nil {
 				return nil, err
 			}

@@ -3,7 +3,9 @@ package flow
 import (
 	"context"
 	"reflect"
+	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
@@ -34,8 +36,9 @@ func HandleDurable[In, Out any](s Socket[In, Out], f func(*Durable, In) (Out, er
 // (*Stock).Hold.
 //
 // The methods of one actor run one at a time. Each receives the stored state, decoded into a zero
-// State, and its changes are committed if it returns a nil error. Stored members that State does not
-// declare are kept. State must be a struct, and its unexported fields need the tag `json:"-"`.
+// State unless [HandleActor] keeps it in memory. Its changes are committed if it returns a nil error.
+// Stored members that State does not declare are kept. State must be a struct, and its unexported
+// fields need the tag `json:"-"`.
 func HandleMethod[State, In, Out any](m Method[In, Out], f func(*State, *Tx, In) (Out, error), options ...Option) Handler {
 	h := newFunction[In, Out](string(m), kindMethod, onMethod, options)
 	if h.state = reflect.TypeFor[State](); h.has("readonly") {
@@ -85,6 +88,9 @@ type function struct {
 	fields         []schema.Field // of a struct input
 	middleware     []Middleware   // outermost first
 	writes         atomic.Uint64  // the calls that have changed a state
+	reuses         atomic.Uint64  // the calls that have found a cached instance
+	lifecycle      *lifecycle     // nil unless HandleActor has registered the state
+	instances      *instanceCache // nil without a lifecycle
 	// run takes an *attempt, a *Tx or a *Durable. The state, the input and the result are pointers.
 	run func(with, state, in any) (any, error)
 }
@@ -132,9 +138,29 @@ func (f *function) input(blobs blobStore, arguments [][]byte) (any, error) {
 		return nil, rejectf(ErrBadValue, "%s takes one input, but got %d arguments", f.name, len(values))
 	}
 	for _, value := range values {
-		if err := decode(blobs, "the input", value, in); err != nil {
+		if err := decode(blobs, "the input", value, in); err != nil && f.isEmptyTick(value) {
+			return emptyInput(f.in), nil
+		} else if err != nil {
 			return nil, err
 		}
 	}
 	return in, nil
+}
+
+// isEmptyTick reports whether a value is the time that a schedule without data passes, and the input
+// can be empty instead. The node passes no time to a struct with fields.
+func (f *function) isEmptyTick(value []byte) bool {
+	_, err := time.Parse(`"2006-01-02T15:04:05Z"`, string(value))
+	kinds := []reflect.Kind{reflect.Struct, reflect.Pointer, reflect.Slice, reflect.Map}
+	return err == nil && len(f.fields) == 0 && slices.Contains(kinds, f.in.Kind())
+}
+
+// emptyInput returns a pointer to the zero value of t. Like a pointer to a struct with fields, a pointer
+// to one without fields is not nil.
+func emptyInput(t reflect.Type) any {
+	in := reflect.New(t)
+	if t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct {
+		in.Elem().Set(reflect.New(t.Elem()))
+	}
+	return in.Interface()
 }

@@ -1,7 +1,6 @@
 package flow
 
 import (
-	"bytes"
 	"maps"
 	"reflect"
 	"time"
@@ -26,7 +25,7 @@ func (m *openMap) sweep(readOnly bool) {
 		drops := !hasReference(reflect.ValueOf(e.value).Elem())
 		if !drops && readOnly {
 			text, err := marshal(e.value)
-			drops = err == nil && bytes.Equal(text, e.loaded)
+			drops = err == nil && isUnchanged(e.value, text, e.loaded, true)
 		}
 		m.swept = m.swept || drops
 		return drops

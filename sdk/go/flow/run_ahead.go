@@ -27,6 +27,9 @@ type aheadState struct {
 
 func (a *attempt) actorKey() actorKey { return actorKey{classOf(a.call.Function), a.context.ActorID} }
 
+// ownTag returns the tag of the state that the attempt commits.
+func (a *attempt) ownTag() string { return a.call.ID + "/" + strconv.Itoa(a.call.Attempt) }
+
 // leaveTransaction returns an error if a method's predecessors may not have committed. The method is
 // then repeated after they have.
 func (a *attempt) leaveTransaction() error {
@@ -59,7 +62,7 @@ func (s *aheadStates) finish(a *attempt, r wire.Response) wire.Response {
 	if a.tooEarly.Load() {
 		return missed(1)
 	}
-	left, known := aheadState{a.call.ID + "/" + strconv.Itoa(a.call.Attempt), c.Tag, c.State}, len(c.Maps) == 0
+	left, known := aheadState{a.ownTag(), c.Tag, c.State}, len(c.Maps) == 0
 	if w := a.written; w != nil && (w.State != nil || w.DeleteState) {
 		left.tag, left.state, known = left.attempt, w.State, known && !w.DeleteState && len(w.Maps) == 0
 	}

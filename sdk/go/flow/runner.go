@@ -48,6 +48,7 @@ func (r *runner) serve() (err error) {
 			return cmp.Or(err, errors.New("the node sent an invalid handshake"))
 		}
 	}
+	defer r.app.joinInstances()()
 	var manifest []byte
 	if r.hello.App != "" {
 		manifest = r.app.manifest()

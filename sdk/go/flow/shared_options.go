@@ -17,10 +17,14 @@ func ForAll(options ...Option) Handler {
 // tests can use a handler in several programs.
 func functionsOf(handlers []Handler) (functions []*function, err error) {
 	var shared []Option
+	var lifecycles []*function
 	for _, h := range handlers {
-		if f := h.function(); f.place == onAll {
+		switch f := h.function(); {
+		case f.lifecycle != nil:
+			lifecycles = append(lifecycles, f)
+		case f.place == onAll:
 			shared = append(shared, f.options...)
-		} else {
+		default:
 			functions = append(functions, &function{name: f.name, kind: f.kind, place: f.place, options: f.options, in: f.in, out: f.out, state: f.state, run: f.run})
 		}
 	}
@@ -36,5 +40,5 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware = schema.Fields(f.in), middlewareOf(f)
 	}
-	return functions, nil
+	return functions, attachLifecycles(functions, lifecycles)
 }

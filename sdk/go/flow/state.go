@@ -16,6 +16,10 @@ type state struct {
 	// loaded is the JSON of value before the method. It is nil if stored can stand in for it, which
 	// saves most methods a second encoding.
 	loaded raw
+	// mustNotChange is set if a change would fail the method. A value that is probably the same then counts
+	// as unchanged, and sets reordered.
+	mustNotChange, reordered bool
+	latest                   raw // the JSON of value after the method
 }
 
 // loadState decodes a state. Unless exact is set, another spelling of the same value counts as a change.
@@ -48,7 +52,7 @@ func decodeState(blobs blobStore, t reflect.Type, s *state) error {
 }
 
 // check is checkValue for a state. It saves the decoded copy for the next method.
-func (s state) check(blobs blobStore, by reader, text raw) error {
+func (s *state) check(blobs blobStore, by reader, text raw) error {
 	found, decoded := schema.Losses(s.value, text)
 	if _, ok := decoded.(json.Unmarshaler); ok {
 		checkedStates.put(text, decoded)
@@ -56,7 +60,7 @@ func (s state) check(blobs blobStore, by reader, text raw) error {
 	return reportFindings(blobs, by, "the actor's state", s.value, text, found)
 }
 
-func (s state) marshal() (raw, error) {
+func (s *state) marshal() (raw, error) {
 	text, err := marshal(s.value)
 	if err != nil {
 		return nil, rejectf(ErrBadResult, "cannot encode the actor's state: %v", err)
@@ -68,13 +72,17 @@ func (s state) marshal() (raw, error) {
 }
 
 // changed returns the state to store, or nil if the method has not changed it.
-func (s state) changed(blobs blobStore) (raw, error) {
+func (s *state) changed(blobs blobStore) (raw, error) {
 	text, err := s.marshal()
 	if err != nil {
 		return nil, err
 	}
+	change := schema.Same
+	if s.latest = text; !bytes.Equal(text, s.stored) {
+		change = schema.Compare(s.value, text, s.loaded)
+	}
 	// A change to a part that JSON drops leaves the text unchanged.
-	if bytes.Equal(text, s.stored) || bytes.Equal(text, s.loaded) {
+	if s.reordered = change == schema.Reordered && s.mustNotChange; s.reordered || change == schema.Same {
 		return nil, s.check(blobs, sameProgram, text)
 	}
 	if err := s.check(blobs, nextMethod, text); err != nil {
@@ -89,18 +97,29 @@ func (s state) changed(blobs blobStore) (raw, error) {
 	return text, err
 }
 
+// isUnchanged reports whether the value behind v, whose JSON is text, is still the one that was loaded.
+// A reader gets the benefit of the doubt, and a writer does not, so that no write is lost.
+func isUnchanged(v any, text, loaded raw, isReader bool) bool {
+	change := schema.Compare(v, text, loaded)
+	return change == schema.Same || change == schema.Reordered && isReader
+}
+
 // keepUndeclared is merge for a value of the type t. It returns after instead if the kept members would
 // override the change, as they do if an UnmarshalJSON method converts an old member to a new one.
 func keepUndeclared(t reflect.Type, stored, before, after raw) raw {
 	merged := merge(stored, before, after)
-	if !bytes.Equal(merged, after) && schema.HasUnmarshaler(t) && !bytes.Equal(reencode(t, merged), reencode(t, after)) {
+	if bytes.Equal(merged, after) || !schema.HasUnmarshaler(t) {
+		return merged
+	}
+	v, text := reencode(t, merged)
+	if _, want := reencode(t, after); schema.Compare(v, text, want) == schema.Different {
 		return after
 	}
 	return merged
 }
 
-// reencode returns the JSON of what text decodes to, with empty blobs. It returns nil after an error.
-func reencode(t reflect.Type, text raw) raw {
+// reencode returns what text decodes to, with empty blobs, and its JSON. That is nil after an error.
+func reencode(t reflect.Type, text raw) (any, raw) {
 	text, _ = rewriteHandles(text, func(h *handle) error {
 		*h = handle{Type: bytesType}
 		h.setData(nil)
@@ -108,10 +127,10 @@ func reencode(t reflect.Type, text raw) raw {
 	})
 	v := reflect.New(t).Interface()
 	if unmarshal(text, v) != nil {
-		return nil
+		return v, nil
 	}
 	text, _ = marshal(v)
-	return text
+	return v, text
 }
 
 // merge applies the change from before to after to a stored value, whose decoded form was before. The
@@ -138,7 +157,8 @@ func merge(stored, before, after raw) raw {
 		}
 		return mustMarshal(a)
 	}
-	if s, b, a, ok := decodeAll[[]raw]('[', stored, before, after); ok && len(s) == len(b) {
+	// A set that was written in another order has lost nothing, and its positions mean nothing.
+	if s, b, a, ok := decodeAll[[]raw]('[', stored, before, after); ok && len(s) == len(b) && !schema.IsPermutation(stored, before) {
 		return mustMarshal(mergeElements(s, b, a))
 	}
 	return after

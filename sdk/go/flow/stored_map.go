@@ -254,7 +254,7 @@ func (tx *Tx) writeMaps() error {
 				if err != nil {
 					return err
 				}
-				if bytes.Equal(text, e.loaded) {
+				if isUnchanged(e.value, text, e.loaded, tx.actor.state.mustNotChange) {
 					continue
 				}
 				write = append(write, keepUndeclared(reflect.TypeOf(e.value).Elem(), e.stored, e.loaded, text))

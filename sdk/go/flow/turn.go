@@ -60,16 +60,24 @@ type ending struct {
 }
 
 // newDurable returns a function that is ready for its first turn.
-func newDurable(id string, f *function, a *attempt) *Durable {
+func newDurable(id string, f *function, a *attempt) (*Durable, error) {
 	d := &Durable{id: id, seed: a.context.Turn.Seed, rewinds: a.context.Turn.Rewinds, version: max(a.context.Turn.Version, 1), function: f,
 		ordinals: map[string]int{}, open: map[int]*future{}, answers: map[string][]input{}}
+	if f.lifecycle != nil {
+		if err := d.loadActivated(a); err != nil {
+			return nil, err
+		}
+	}
 	d.start(func() {
+		d.instance.retain()
+		defer d.instance.release(false) // the function's deferred calls can outlast an eviction
 		r, state := a.runner, any(nil)
 		in, err := f.input(noBlobs{}, a.call.Arguments)
-		if err == nil && f.state != nil {
-			if d.actor, err = loadActor(noBlobs{}, r.app, f, &a.context); err == nil {
-				state = d.actor.state.value
-			}
+		if err == nil && f.state != nil && d.actor == nil {
+			d.actor, err = loadActor(noBlobs{}, r.app, f, &a.context)
+		}
+		if d.actor != nil {
+			state = d.actor.state.value
 		}
 		a = nil // frees its history
 		var out any
@@ -78,7 +86,7 @@ func newDurable(id string, f *function, a *attempt) *Durable {
 		}
 		d.conclude(d.commit(out, err, r.hello.MaxResult))
 	}, func(err error) { d.conclude(nil, err) })
-	return d
+	return d, nil
 }
 
 // commit encodes the result and the state of a function that has returned.
@@ -89,6 +97,9 @@ func (d *Durable) commit(out any, err error, limit int) ([]byte, error) {
 		}
 	}
 	if err == nil && d.actor != nil {
+		if d.actor.state.mustNotChange = d.continuation != nil; d.continuation != nil && d.instance != nil {
+			d.actor.state.loaded = d.instance.current // the next round activates the state again
+		}
 		if err = d.actor.commit(d.blobs()); err == nil && d.continuation != nil && d.actor.hasChanged() {
 			err = rejectf(ErrBadResult, "a method cannot continue as new after it has changed its actor; those changes are committed only with a result")
 		}

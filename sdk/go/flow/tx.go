@@ -15,11 +15,12 @@ import (
 // A Tx is also the method's [context.Context]. Its other uses must not be concurrent, and panic after
 // the method has returned.
 type Tx struct {
-	attempt *attempt
-	ctx     context.Context // the attempt's, or the one that middleware has derived from it
-	actor   *actor
-	maps    map[string]*openMap
-	closed  atomic.Bool
+	attempt  *attempt
+	ctx      context.Context // the attempt's, or the one that middleware has derived from it
+	actor    *actor
+	instance *instance // nil without HandleActor, and after it was cached
+	maps     map[string]*openMap
+	closed   atomic.Bool
 }
 
 var _ context.Context = (*Tx)(nil)
@@ -84,17 +85,23 @@ func (r *runner) runMethod(a *attempt, f *function) wire.Response {
 	}
 	tx := &Tx{attempt: a, ctx: a.ctx}
 	defer tx.closed.Store(true)
-	if tx.actor, err = loadActor(a, r.app, f, &a.context); err != nil {
+	defer func() { tx.instance.release(false) }()
+	if err := tx.load(f); err != nil {
 		return responseOf(nil, err)
 	}
+	tx.actor.state.mustNotChange = a.context.Kind == kindReadOnly
 	result, err := a.result(f.run(tx, tx.actor.state.value, in))
 	if err == nil {
 		err = tx.commit()
 	}
 	response := responseOf(result, err)
-	if c := &tx.actor.changes; err == nil && (tx.actor.hasChanged() || len(c.Requests) > 0) {
+	if err != nil {
+		return response
+	}
+	if c := &tx.actor.changes; tx.actor.hasChanged() || len(c.Requests) > 0 || c.LoadTime > 0 {
 		a.written, response.Changes = c, mustMarshal(c)
 	}
+	tx.keep()
 	return response
 }
 

@@ -11,8 +11,10 @@ import (
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
-// To limit its cost, a worker looks for repeated values in a method's first calls, and then in a sample.
+// To limit their cost, some checks run for a method's first calls, and then for a sample.
 const inspectedCalls, inspectionInterval = 16, 256
+
+func isSampled(call uint64) bool { return call <= inspectedCalls || call%inspectionInterval == 0 }
 
 // checkDeletion warns if a method has changed the state after DeleteState, unless it has only cleared fields.
 func (a *actor) checkDeletion(blobs blobStore) {
@@ -32,7 +34,7 @@ func (a *actor) checkDeletion(blobs blobStore) {
 
 // checkRepeats warns if two parts of a state share a value, which JSON stores twice.
 func (a *actor) checkRepeats(blobs blobStore, f *function) {
-	if n := f.writes.Add(1); n > inspectedCalls && n%inspectionInterval != 0 {
+	if !isSampled(f.writes.Add(1)) {
 		return
 	}
 	if field := (referenceSet{}).repeated(reflect.ValueOf(a.state.value), f.state.Name()); field != "" {

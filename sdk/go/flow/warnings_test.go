@@ -62,7 +62,7 @@ func TestAStateIsRefusedOnlyIfItCannotBeLoaded(t *testing.T) {
 		deep = &chain{deep}
 	}
 	for i, v := range []any{deep, &struct{ E error }{ErrPanic}, deep.Next, &struct{ E error }{(*RemoteError)(nil)}, &struct{ V any }{writeOnly(1)}} {
-		if _, err := (state{value: v}).changed(noBlobs{}); errors.Is(err, ErrBadResult) != (i < 2) {
+		if _, err := (&state{value: v}).changed(noBlobs{}); errors.Is(err, ErrBadResult) != (i < 2) {
 			t.Errorf("state %d: got %v", i, err)
 		}
 	}

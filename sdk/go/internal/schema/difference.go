@@ -85,5 +85,8 @@ func sameJSON(a, b reflect.Value) bool {
 		d.UseNumber()
 		return d.Decode(v) == nil
 	}
-	return bytes.Equal(first, second) || decode(first, &x) && decode(second, &y) && reflect.DeepEqual(x, y)
+	if bytes.Equal(first, second) || reflect.DeepEqual(a.Interface(), b.Interface()) { // a map may be written in any order
+		return true
+	}
+	return decode(first, &x) && decode(second, &y) && reflect.DeepEqual(x, y)
 }
