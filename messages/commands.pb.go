@@ -13950,6 +13950,7 @@ type RecordEdit struct {
 	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`       // what changed, such as "actor Cart ada"
 	Detail        string                 `protobuf:"bytes,610,opt,name=detail,proto3" json:"detail,omitempty"`   // as in Audited; from LevelBulkRepair on
 	Imported      *ImportCounts          `protobuf:"bytes,4,opt,name=imported,proto3" json:"imported,omitempty"` // added to a recent record with the same field, if there is one
+	Verb          string                 `protobuf:"bytes,5,opt,name=verb,proto3" json:"verb,omitempty"`         // replaces "update"; from LevelImports on
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -14018,6 +14019,13 @@ func (x *RecordEdit) GetImported() *ImportCounts {
 		return x.Imported
 	}
 	return nil
+}
+
+func (x *RecordEdit) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
 }
 
 func (x *RecordEdit) GetBy() *By {
@@ -19599,14 +19607,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05email\x18\x04 \x01(\tR\x05email\x12\x0e\n" +
 	"\x02id\x18\x05 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\xd1\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\xe5\x01\n" +
 	"\n" +
 	"RecordEdit\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x17\n" +
 	"\x06detail\x18\xe2\x04 \x01(\tR\x06detail\x121\n" +
-	"\bimported\x18\x04 \x01(\v2\x15.flow.v1.ImportCountsR\bimported\x12\x1b\n" +
+	"\bimported\x18\x04 \x01(\v2\x15.flow.v1.ImportCountsR\bimported\x12\x12\n" +
+	"\x04verb\x18\x05 \x01(\tR\x04verb\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\x83\x01\x10\x02\x18\x00 \x00\"\xa1\x01\n" +
 	"\x0eReviewManifest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
