@@ -8,7 +8,8 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
-from mkdocs.structure.files import File
+from mkdocs.exceptions import PluginError
+from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
@@ -21,6 +22,8 @@ TABLE_ROW = re.compile(r"^ *\|.*", re.MULTILINE)
 UNMARKED_SESSION = re.compile(r"```(?=\n *\$ )")
 # The home page has a section for each language, which the site shows as a tab.
 LANGUAGE_SECTION = re.compile(r"^### (\w+)\n(.*?)(?=^##)", re.MULTILINE | re.DOTALL)
+# A page that only keeps an old address working. addresses.txt has the rules.
+MOVED = re.compile(r"#.*\n+Moved to \[")
 # Search ranks a guide above a reference page with the same words.
 BOOSTS = {"guides": 2.0, "operations": 2.0, "reference": 0.5, "internals": 0.3, "decisions": 0.1, "source": 0.1}
 # These pages have sections on many subjects.
@@ -48,7 +51,10 @@ def address(path: Path) -> str:
 
 
 def on_files(files: Any, config: Any) -> None:
-    """Adds the stylesheet, and copies of the repository's files that pages link to."""
+    """Adds the stylesheet and copies of the repository's files that pages link to, and unlists moved pages."""
+    for page in files.documentation_pages():
+        if MOVED.match(page.content_string):
+            page.inclusion = InclusionLevel.NOT_IN_NAV
     files.append(File.generated(config, "site.css", abs_src_path=str(Path(__file__).with_name("site.css"))))
     linked = {outside(page.src_uri, target) for page in files.documentation_pages() for target, _ in LINK.findall(page.content_string)}
     for path in sorted(path for path in linked if path and path.exists()):
@@ -65,7 +71,7 @@ def for_mkdocs(markdown: str) -> str:
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     """Points links to those copies, and sets the page's rank in searches."""
     name: str = page.file.src_uri
-    page.meta["search"] = {"boost": BOOSTS.get(name, BOOSTS.get(name.partition("/")[0], 1.0))}
+    page.meta["search"] = {"boost": BOOSTS.get(name, BOOSTS.get(name.partition("/")[0], 1.0)), "exclude": bool(MOVED.match(markdown))}
 
     def replace(link: re.Match[str]) -> str:
         path = outside(name, link[1])
@@ -74,3 +80,12 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     if name == "README.md":
         markdown = LANGUAGE_SECTION.sub(lambda tab: f'=== "{tab[1]}"\n' + textwrap.indent(tab[2], "    "), markdown)
     return LINK.sub(replace, for_mkdocs(markdown))
+
+
+def on_post_build(config: Any) -> None:
+    """Fails if the site lacks a page or an anchor that a release links to."""
+    for line in Path(__file__).with_name("addresses.txt").read_text("utf-8").splitlines():
+        if found := re.match(r"docs/(\S+)\.md(?:#(\S+))?", line):
+            page = Path(config.site_dir, found[1], "index.html")
+            if not page.exists() or (found[2] and f'id="{found[2]}"' not in page.read_text("utf-8")):
+                raise PluginError(f"the site lacks {found[0]}, which addresses.txt lists")
