@@ -153,7 +153,7 @@ func TestRestoreFromS3HasEverythingBeforeTheReportedPosition(t *testing.T) {
 	}
 
 	hasWords(t, typeIn(t, other, store.command("flowcli backup verify s3://bucket/flow --identity "+store.keyFile)), "is valid")
-	steps := store.steps(t, "disaster.md#Restore without a standby", other.Nodes[0].Data)
+	steps := store.steps(t, "backup.md#Restore without a standby", other.Nodes[0].Data)
 	typeIn(t, other, steps[0])
 	changes := store.Changes()
 	l = l.movedTo(other)
@@ -187,7 +187,7 @@ func TestOldPrimaryPausesAfterAStandbyIsPromoted(t *testing.T) {
 	store.setUp(l)
 	other := otherRegion(t, l)
 	data, log := other.Nodes[0].Data, filepath.Join(t.TempDir(), "standby.log")
-	standby := shellAt(t.Context(), other, "exec "+store.steps(t, "disaster.md#Run a standby", data)[0]+" >"+log+" 2>&1")
+	standby := shellAt(t.Context(), other, "exec "+store.steps(t, "backup.md#Run a standby", data)[0]+" >"+log+" 2>&1")
 	succeeds(t, standby.Start())
 	defer func() { standby.Process.Kill(); standby.Wait() }()
 	standbySays := func(text string) {
@@ -195,7 +195,7 @@ func TestOldPrimaryPausesAfterAStandbyIsPromoted(t *testing.T) {
 		l.until("the standby to say "+text, 3*soon, func() bool { out, _ := os.ReadFile(log); return strings.Contains(string(out), text) })
 	}
 	standbySays("up to date")
-	promote := store.steps(t, "disaster.md#Promote the standby", data)[1]
+	promote := store.steps(t, "backup.md#Promote the standby", data)[1]
 	hasWords(t, typeIn(t, other, "! "+promote), "still running")
 	hasWords(t, typeIn(t, other, "! node --runtime "+t.TempDir()+" --port "+fmt.Sprint(other.Nodes[0].Port)+" --data "+data), "has not been promoted")
 

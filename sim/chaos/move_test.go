@@ -28,7 +28,7 @@ func TestMoveToAnotherMachine(t *testing.T) {
 		return true
 	})
 	at := w
-	for _, command := range runbook(t, "move.md#Move without downtime") {
+	for _, command := range runbook(t, "nodes.md#Move without downtime") {
 		if strings.Contains(command, "delete") {
 			if err := first.Stop(); err != nil {
 				t.Fatal(err)

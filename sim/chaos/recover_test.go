@@ -21,7 +21,7 @@ func TestMajorityLost(t *testing.T) {
 	if err := w.Nodes[0].Stop(); err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range runbook(t, "recover.md#Recover from one node") {
+	for _, command := range runbook(t, "backup.md#Recover from one node") {
 		command = strings.ReplaceAll(command, "/var/lib/flow", w.Nodes[0].Data)
 		if strings.HasPrefix(command, "node --data") {
 			start(t, w.Nodes[0])
@@ -66,7 +66,7 @@ func TestRecoveryFromAQuorumOfDisksLosesNothing(t *testing.T) {
 	KillAll(w.Nodes)
 
 	left := &Network{Bin: w.Bin, Dir: w.Dir, Nodes: []*Node{stale}}
-	steps := runbook(t, "recover.md#Recover from several nodes", "/var/lib/flow", stale.Data, "/copy/of/b", current.Data)
+	steps := runbook(t, "backup.md#Recover from several nodes", "/var/lib/flow", stale.Data, "/copy/of/b", current.Data)
 	hasWords(t, typeAll(t, left, steps), "2 of 3")
 	start(t, stale)
 	awaitReady(t, left, 0)

@@ -12,7 +12,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// The test runs all of nodes.md under load. Each node has its own runtime directory, as on a
+// The test follows nodes.md under load. Each node has its own runtime directory, as on a
 // separate machine, so it can join only with an invite.
 func TestRunbooksOfNodes(t *testing.T) {
 	drill(t)
@@ -44,7 +44,7 @@ func TestRunbooksOfNodes(t *testing.T) {
 	follow("Replace a node")
 
 	typeIn(t, all, "flowcli add processor -n train -g "+repository+" -m "+sample)
-	steps := runbook(t, "placement.md#Schedulers")
+	steps := runbook(t, "scaling.md#Schedulers")
 	typeAll(t, all, steps[:4])
 	hasWords(t, typeIn(t, all, "flowcli ls deployments"), "train@b")
 	typeAll(t, all, steps[4:])
@@ -85,7 +85,7 @@ func TestRunbookOfCopiedDirectories(t *testing.T) {
 	w.Close()
 	var steps []string
 	for i, n := range moved.Nodes {
-		steps = runbook(t, "move.md#Copy the data directories", "/mnt/old/flow", w.Nodes[i].Data, "/var/lib/flow", n.Data,
+		steps = runbook(t, "nodes.md#Copy the data directories", "/mnt/old/flow", w.Nodes[i].Data, "/var/lib/flow", n.Data,
 			"10.1.0.1:7462", moved.Nodes[0].GossipAddress(), "10.1.0.2:7462", moved.Nodes[1].GossipAddress(), "10.1.0.3:7462", moved.Nodes[2].GossipAddress())
 		typeIn(t, moved, steps[0])
 		n.Flags = portable(steps[1])

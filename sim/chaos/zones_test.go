@@ -33,13 +33,13 @@ func TestOneNodeAddsAPartition(t *testing.T) {
 	hasWords(t, typeIn(t, w, "flowcli -o json ls processors"), `"partition": 3`)
 }
 
-// The test runs all of zones.md under load: six servers in three zones grow from 2 to 8 partitions,
+// The test follows the runbooks for zones under load: six servers in three zones grow from 2 to 8 partitions,
 // lose a zone, and get it back with one replaced server.
 func TestRunbooksOfZones(t *testing.T) {
 	drill(t)
 	t.Setenv("FLOW_TEST_SPREAD_DELAY", "2s")
 	w := &Network{Bin: bin(t), Dir: t.TempDir()}
-	setup := runbook(t, "zones.md#Spread servers over zones", " --join INVITE", "")
+	setup := runbook(t, "scaling.md#Spread servers over zones", " --join INVITE", "")
 	for _, command := range setup[:6] {
 		_, err := w.Add(strings.Fields(command)[2], append(portable(command), "--cpus", "4")...)
 		succeeds(t, err)
@@ -67,7 +67,7 @@ func TestRunbooksOfZones(t *testing.T) {
 	t.Cleanup(func() { _ = worker.Stop() })
 	eventually(t, "the worker node to be up", func() bool { return nodeNamed(networkOf(t, w.Nodes[0]), "worker").GetStatus() == "up" })
 
-	out := typeAll(t, w, runbook(t, "zones.md#Add partitions", "-g . -m train", "-g "+repository+" -m "+sample+" --prefix new -h worker"))
+	out := typeAll(t, w, runbook(t, "scaling.md#Add partitions", "-g . -m train", "-g "+repository+" -m "+sample+" --prefix new -h worker"))
 	hasWords(t, out, "8 of 8 partitions are ready")
 	hasWords(t, try(t, w, w.Nodes[0].Address(), "", "spawn", "-n", "new."+sample, "--partition", "6").Stderr, "cannot be moved")
 	hasWords(t, typeIn(t, w, "flowcli run new."+doSomething+" first"), "TEXT:first")
@@ -95,9 +95,9 @@ func TestRunbooksOfZones(t *testing.T) {
 	eventually(t, "all groups to have leaders", func() bool {
 		return !slices.ContainsFunc(networkOf(t, w.Nodes[0]).Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" })
 	})
-	typeAll(t, w, runbook(t, "zones.md#Lose a zone"))
+	typeAll(t, w, runbook(t, "scaling.md#Lose a zone"))
 	eventually(t, "c1 to be down", func() bool { return nodeNamed(networkOf(t, w.Nodes[0]), "c1").GetStatus() == "down" })
-	replace := runbook(t, "zones.md#Replace a server")
+	replace := runbook(t, "scaling.md#Replace a server")
 	invite := regexp.MustCompile(`flow1\S+`).FindString(typeIn(t, w, replace[0]))
 	succeeds(t, w.Nodes[4].Wipe())
 	w.Nodes[4].Flags = portable(strings.Replace(replace[1], "INVITE", invite, 1))
@@ -220,7 +220,7 @@ func TestRunbookOfALostPartition(t *testing.T) {
 
 	refused, _ := shellAt(t.Context(), w, "node recover --data "+a.Data).CombinedOutput()
 	hasWords(t, string(refused), "--without-partition 2")
-	for _, command := range runbook(t, "recover.md#Recover without a partition", "/var/lib/flow", a.Data, "/copy/of/b", b.Data) {
+	for _, command := range runbook(t, "backup.md#Recover without a partition", "/var/lib/flow", a.Data, "/copy/of/b", b.Data) {
 		out := typeIn(t, w, command)
 		hasWords(t, out, "actor state: lost."+sample)
 		hasWords(t, out, workflow)

@@ -26,8 +26,7 @@ LANGUAGE_SECTION = re.compile(r"^### (\w+)\n(.*?)(?=^##)", re.MULTILINE | re.DOT
 MOVED = re.compile(r"#.*\n+Moved to \[")
 # Search ranks a guide above a reference page with the same words.
 BOOSTS = {"guides": 2.0, "operations": 2.0, "reference": 0.5, "internals": 0.3, "decisions": 0.1, "source": 0.1}
-# These pages have sections on many subjects.
-BOOSTS.update({f"operations/{page}.md": 1.0 for page in ("security", "permissions", "threat-model")})
+BOOSTS["operations/security.md"] = 1.0  # it has sections on many subjects
 
 
 def on_config(config: Any) -> None:
