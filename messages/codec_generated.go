@@ -357,6 +357,9 @@ func appendChanges(b []byte, m *Changes) []byte {
 	if len(m.OldBranches) > 0 {
 		b = wire.Each(b, 611, m.OldBranches)
 	}
+	if len(m.NewBranches) > 0 {
+		b = wire.Each(b, 612, m.NewBranches)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -408,6 +411,7 @@ func validChanges(m *Changes) bool {
 		wire.Valid(m.Notifications...) &&
 		wire.Valid(m.Patches...) &&
 		wire.Valid(m.OldBranches...) &&
+		wire.Valid(m.NewBranches...) &&
 		wire.Valid(m.GetRuntime(), m.GetLine(), m.GetBase())
 }
 

@@ -9919,6 +9919,7 @@ type Changes struct {
 	Replies       []*AskReply   `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
 	Patches       []string      `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`                                   // as in Turn; from LevelPatches on
 	OldBranches   []string      `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round; a journal does not record them
+	NewBranches   []string      `protobuf:"bytes,612,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`        // likewise, those for which it is true
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10110,6 +10111,13 @@ func (x *Changes) GetPatches() []string {
 func (x *Changes) GetOldBranches() []string {
 	if x != nil {
 		return x.OldBranches
+	}
+	return nil
+}
+
+func (x *Changes) GetNewBranches() []string {
+	if x != nil {
+		return x.NewBranches
 	}
 	return nil
 }
@@ -19245,7 +19253,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xb6\x06\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xda\x06\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -19270,7 +19278,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18\x8c\x01 \x03(\fR\x05items\x12,\n" +
 	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\x12\x19\n" +
 	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x12\"\n" +
-	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranchesB\a\n" +
+	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranches\x12\"\n" +
+	"\fnew_branches\x18\xe4\x04 \x03(\tR\vnewBranchesB\a\n" +
 	"\x05_base\"Z\n" +
 	"\bAskReply\x12\x10\n" +
 	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
