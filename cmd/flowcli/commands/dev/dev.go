@@ -323,6 +323,7 @@ func (d *development) watch(ctx context.Context) {
 
 // spawn commits the working files and deploys them.
 func (d *development) spawn(ctx context.Context) error {
+	d.includeGoModules()
 	table, err := project.At(worktree.Reader(d.dir), ".")
 	if err != nil {
 		return err

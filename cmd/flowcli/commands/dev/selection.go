@@ -80,6 +80,9 @@ func workspaceOf(module string) string {
 // selectCode returns the module or the Go app to pass to spawn. Both are empty if a flag or the table
 // selects an app.
 func (d *development) selectCode(ctx context.Context, table *messages.Project) (module, goApp string, err error) {
+	if d.goModule != "" && d.goModule != d.dir && worktree.IsFile(filepath.Join(d.goModule, "go.mod")) {
+		table = nil // it belongs to another project in the repository
+	}
 	if d.module != "" || d.isApp || table.GetModule() != "" {
 		return d.module, "", nil
 	}
