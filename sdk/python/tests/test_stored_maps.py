@@ -7,6 +7,7 @@ import random
 import shutil
 import subprocess
 import sys
+import typing
 import unittest
 import urllib.request
 from itertools import islice
@@ -166,6 +167,37 @@ class Locally(InPython, unittest.TestCase):
         with testing.local([Index]), self.assertLogs("elasticcode") as logs:
             self.assertEqual(Actor(Index, 1).add(), 0)
         self.assertRegex("\n".join(logs.output), r"^.*Index.names has the type int, but is read back as str.*\n.*Index.paths has the type list.*$")
+
+    def test_a_listed_key_can_be_looked_up(self):
+        @actor
+        class Club:
+            points: StoredMap[str, int]
+            seats: StoredMap[tuple[str, int], int]
+            mixed: StoredMap[typing.Union[str, int], int]
+
+            def fill(self):
+                self.points[7] = self.points[8] = self.points["8"] = self.seats[7, 1] = self.seats["A", 1] = self.seats["B", 1] = self.mixed[7] = 10
+
+            def double(self):
+                for entries in (self.points, self.seats):
+                    for key in list(entries):
+                        entries[key] *= 2
+                return list(self.points.items()), list(self.seats.values())
+
+            def look(self):
+                return self.points.get("7"), self.points.get(7), self.points.get("07"), self.mixed.get("7"), [row for row, _ in self.seats.range(start="B")]
+
+            def convert(self):
+                self.points["7"] = self.points.pop("7")
+                return list(self.points), 7 in self.points
+
+        with testing.local([Club]), self.assertLogs("elasticcode") as logs:
+            club = Actor(Club, 1)
+            club.fill()
+            self.assertEqual(club.double(), [[["7", 20], [8, 20], ["8", 20]], [20, 20, 20]])
+            self.assertEqual(club.look(), [20, 20, None, None, [["B", 1]]])
+            self.assertEqual(club.convert(), [[8, "7", "8"], False])
+        self.assertIn("a stored key of Club.points does not have its declared type", "".join(logs.output))
 
     def test_a_watch_lets_time_pass_but_does_not_hang(self):
         notifications = watch(self.shelf)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import heapq
 import itertools
 import json
+import re
 import threading
 import typing
 from collections.abc import Iterator
@@ -34,6 +36,7 @@ _FIRST_PAGE = 100  # entries; an iteration without a limit often stops early
 _SWEEP_BYTES = 1 << 20  # of fetched entries, after which the unused ones are dropped
 _ENTRY_BYTES = 100  # counted for each entry besides its JSON
 _BATCH = 64  # values whose references are counted together
+_NUMBER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 _READING = Reading(loads=True)
 
 
@@ -94,20 +97,39 @@ class OpenMap:
         self._fetched: dict[Order, bytes] = {}  # the original JSON of the values that can change in place
         self._written: set[Order] = set()
         self._unknown: dict[Order, UnknownFields] = {}  # of the fetched values that have undeclared fields
+        self._listed: dict[Any, Order] = {}  # the keys that were listed with another type than they are stored with
         self._size, self._sweep_at = 0, _SWEEP_BYTES
         self._lock = threading.RLock()  # a thread must not take or set a value that a sweep is dropping
 
     def get(self, key: Any, default: Any) -> Any:
-        order = order_of(key)
+        value = self._value(self._order(key))
+        if value is _ABSENT and (number := self._as_number(key)) is not None and (value := self._value(number)) is not _ABSENT:
+            self._listed[key] = number
+        return default if value is _ABSENT else value
+
+    def _order(self, key: Any) -> Order:
+        """Like order_of, but a listed key leads to its entry."""
+        with contextlib.suppress(KeyError, TypeError):
+            if self._listed:
+                return self._listed[key]
+        return order_of(key)
+
+    def _as_number(self, key: Any) -> Order | None:
+        """Returns the integer key that a map of strings would list as a key, if there is one."""
+        if type(key) is not str or not _NUMBER.fullmatch(key) or self._declared.key.exact != {str} or not -(1 << 63) <= int(key) < 1 << 63:
+            return None
+        return order_of(int(key))
+
+    def _value(self, order: Order) -> Any:
         with self._lock:
             if order not in self._values:
                 entries, _ = self._page({"key": key_of(order)})
                 value = self._values.setdefault(order, self._load(*entries[0]) if entries else _ABSENT)
                 self._size += _ENTRY_BYTES + (len(value) if type(value) is str else 0)
-            return default if self._values[order] is _ABSENT else self._values[order]
+            return self._values[order]
 
     def put(self, key: Any, value: Any) -> None:
-        order = order_of(key)
+        order = self._order(key)
         check_declared(self._declared.key, key, f"a key of {self._declared.place}")
         if type(key) not in self._declared.key.exact:
             self._warn_if_changed(key, order)
@@ -116,7 +138,7 @@ class OpenMap:
     def _warn_if_changed(self, key: Any, order: Order) -> None:
         """A changed key is not an error, because lookups still find its entry."""
         try:
-            found = key != (loaded := self._key(order)) and difference(key, loaded, fills=False)
+            found = key != (loaded := self._declared_key(order)) and difference(key, loaded, fills=False)
             problem = found and f"has the type {type(found.sent).__name__}, but is read back as {type(found.got).__name__}"
         except _Unreadable:
             problem = "cannot be read back as its declared type"
@@ -142,13 +164,39 @@ class OpenMap:
         return itertools.islice(itertools.chain.from_iterable(map(current, self._merged(None, None, False, limit))), limit)
 
     def _key(self, order: Order) -> Any:
+        """Returns a key for a listing. A lookup of that key finds the same entry."""
+        key, stored = self._declared_key(order), key_of(order)
+        if type(stored) in self._declared.key.exact:
+            return key
+        try:
+            own = order_of(key)
+        except Rejected:
+            own = None
+        if own == order:
+            return key
+        warn(f"a stored key of {self._declared.place} does not have its declared type; delete the entry, and set it again with a converted key")
+        if own is not None and self._exists(own):  # another entry has the converted key
+            return tuple(stored) if type(stored) is list else stored
+        with contextlib.suppress(TypeError):
+            self._listed[key] = order
+        return key
+
+    def _exists(self, order: Order) -> bool:
+        try:
+            return self._value(order) is not _ABSENT
+        except _Unreadable:
+            return True
+
+    def _declared_key(self, order: Order) -> Any:
         key = self._typed(self._declared.key, key_of(order), order, "key")
         return tuple(key) if type(key) is list else key
 
     def delete(self, key: Any) -> None:
         if not self.contains(key):
             raise KeyError(key)
-        self._write(order_of(key), _ABSENT)
+        self._write(self._order(key), _ABSENT)
+        with contextlib.suppress(TypeError):
+            self._listed.pop(key, None)  # setting the key again stores it with its declared type
 
     def _write(self, order: Order, value: Any) -> None:
         with self._lock:
@@ -160,12 +208,20 @@ class OpenMap:
         return itertools.islice(self._current(self._merged(start, stop, reverse, limit)), limit)
 
     def _merged(self, start: Any, stop: Any, reverse: bool, limit: int | None) -> Iterator[tuple[Order, Any]]:
-        low, high = (None if bound is None else order_of(bound) for bound in (start, stop))
+        low, high = (None if bound is None else self._bound(bound) for bound in (start, stop))
         own = sorted((order for order in self._written if (low is None or order >= low) and (high is None or order < high)), reverse=reverse)
         query = {name: key_of(order) for name, order in (("start", low), ("stop", high)) if order is not None}
         stored = self._stored({**query, "reverse": reverse, "limit": min((limit or _FIRST_PAGE) + len(own), MAX_PAGE)}, set(own))
         added = [(order, None) for order in own if self._values[order] is not _ABSENT]
         return iter(heapq.merge(added, stored, key=lambda entry: entry[0], reverse=reverse))
+
+    def _bound(self, bound: Any) -> Order:
+        declared, is_tuple = self._declared.key, isinstance(bound, (tuple, list))
+        if declared.classes == (tuple,) and not is_tuple:
+            return order_of((bound,))  # on its own, it would sort before every tuple
+        if declared.exact in ({str}, {int}) and not isinstance(bound, tuple(declared.exact)):
+            warn(f"a bound of a range of {self._declared.place} has the type {type(bound).__name__}, which sorts apart from {declared.name}; convert the bound")
+        return self._order(bound)
 
     def _stored(self, query: dict[str, Any], skipped: set[Order]) -> Iterator[tuple[Order, Any]]:
         while True:
