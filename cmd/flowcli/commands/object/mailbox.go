@@ -152,6 +152,9 @@ flowcli update mailbox shop.export acme --reset`,
 		if err != nil {
 			return err
 		}
+		if !*resume && !*reset && m.Key != "" {
+			defer noteUnkeyed(cmd.Context(), c, net, request.Socket)
+		}
 		if c.Structured() {
 			return c.WriteDocument(view.MailboxDocument(m))
 		}

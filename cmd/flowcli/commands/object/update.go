@@ -94,6 +94,9 @@ func newUpdateObject(c *cli.CLI, t kinds.Kind) *cobra.Command {
 		if slices.Contains(request.Fields, "socket.expire") && updated.Object.GetSocket().GetExpire() > 0 {
 			objects.WarnAboutIdleActors(cmd.Context(), c, net, updated.Object)
 		}
+		if slices.Contains(request.Fields, "socket.per") && updated.Object.GetSocket().GetPer() != "" {
+			noteUnkeyed(cmd.Context(), c, net, updated.Object.Name)
+		}
 		if slices.ContainsFunc(request.Fields, objects.PlacesSlots) {
 			objects.NoteCPUShortage(cmd.Context(), c, updated.Object)
 		}
