@@ -2,6 +2,7 @@
 package erase
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -82,7 +83,7 @@ func run(c *cli.CLI, cmd *cobra.Command, request *messages.EraseRequest, dryRun,
 			return err
 		}
 		if dryRun {
-			return report(c, "would erase", plan)
+			return report(cmd.Context(), c, "would erase", plan)
 		}
 		if err := c.Confirm(cmd, false, warning(plan)); err != nil {
 			return err
@@ -93,7 +94,7 @@ func run(c *cli.CLI, cmd *cobra.Command, request *messages.EraseRequest, dryRun,
 		return err
 	}
 	defer c.Notef("the servers now purge their files; `flowcli ls erasures` shows the progress")
-	return report(c, "erased", receipt)
+	return report(cmd.Context(), c, "erased", receipt)
 }
 
 func warning(plan *messages.Erasure) string {
@@ -103,9 +104,9 @@ func warning(plan *messages.Erasure) string {
 	return "This permanently erases " + counts(plan, " and ") + "."
 }
 
-func report(c *cli.CLI, verb string, e *messages.Erasure) error {
+func report(ctx context.Context, c *cli.CLI, verb string, e *messages.Erasure) error {
 	if c.Structured() {
-		return c.WriteDocument(receiptDocument(e))
+		return c.WriteDocument(receiptDocument(e, blobStore(ctx, c)))
 	}
 	if e.Calls+e.Actors == 0 {
 		fmt.Fprintln(c.Out, "no stored call or actor matches")

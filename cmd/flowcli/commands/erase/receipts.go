@@ -1,6 +1,7 @@
 package erase
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -46,27 +48,33 @@ running, or was interrupted and must be repeated.`,
 			}
 			receipts, request.PageToken = append(receipts, page.Erasures...), page.NextPageToken
 			if !all || page.NextPageToken == "" {
-				return list(c, receipts, page.NextPageToken != "")
+				return list(c, receipts, blobStore(cmd.Context(), c), page.NextPageToken != "")
 			}
 		}
 	}
 	return cmd
 }
 
-func list(c *cli.CLI, receipts []*messages.Erasure, more bool) error {
+// blobStore returns the address of the network's bucket for blobs, or "" if it has none or is hidden.
+func blobStore(ctx context.Context, c *cli.CLI) string {
+	o, _ := objects.Network(ctx, c, c.ConnectToRead)
+	return o.GetNetwork().GetBlobStore()
+}
+
+func list(c *cli.CLI, receipts []*messages.Erasure, store string, more bool) error {
 	if more {
 		defer c.Notef("more rows are available; use --rows up to %d, or -o jsonl for all rows", messages.MaxPageRows)
 	}
 	if c.Structured() {
 		documents := []document.Object{}
 		for _, e := range receipts {
-			documents = append(documents, receiptDocument(e))
+			documents = append(documents, receiptDocument(e, store))
 		}
 		return c.WriteList(documents, document.Object{{Name: "erasures", Value: documents}, {Name: "more", Value: more}})
 	}
 	var rows [][]string
 	for _, e := range receipts {
-		rows = append(rows, []string{e.Reason, counts(e, ", "), progress(e), copies(e), view.Clock(e.Created), e.User})
+		rows = append(rows, []string{e.Reason, counts(e, ", "), progress(e), copies(e, store), view.Clock(e.Created), e.User})
 	}
 	return c.WriteTable([]string{"Reason", "Selected", "State", "Other copies", "Time", "Who"}, rows)
 }
@@ -94,7 +102,7 @@ func progress(e *messages.Erasure) string {
 }
 
 // copies describes the known places that a purge does not reach.
-func copies(e *messages.Erasure) string {
+func copies(e *messages.Erasure, store string) string {
 	var places []string
 	if len(e.Removed) > 0 {
 		places = append(places, "removed servers: "+strings.Join(e.Removed, ", "))
@@ -107,13 +115,16 @@ func copies(e *messages.Erasure) string {
 	case e.BackupTo != "":
 		places = append(places, "backups, no new base yet")
 	}
+	if store != "" { // deleting them would defeat the protection that the bucket's owner has chosen
+		places = append(places, "old versions of blobs, if "+store+" keeps them")
+	}
 	if len(e.Sinks) > 0 {
 		places = append(places, "sinks: "+strings.Join(e.Sinks, ", "))
 	}
 	return strings.Join(places, "; ")
 }
 
-func receiptDocument(e *messages.Erasure) document.Object {
+func receiptDocument(e *messages.Erasure, store string) document.Object {
 	names := func(all []string) []string { return append([]string{}, all...) }
 	at := func(micros int64) any { return document.OrNull(view.Clock(micros)) }
 	return document.Object{
@@ -121,6 +132,6 @@ func receiptDocument(e *messages.Erasure) document.Object {
 		{Name: "calls", Value: e.Calls}, {Name: "actors", Value: e.Actors}, {Name: "state", Value: document.OrNull(stateWord(e))},
 		{Name: "waiting_for", Value: names(e.WaitingFor)}, {Name: "purged", Value: at(e.Purged)}, {Name: "removed", Value: names(e.Removed)},
 		{Name: "backup_to", Value: document.OrNull(e.BackupTo)}, {Name: "backups_until", Value: at(e.BackupsUntil)},
-		{Name: "backup_abandoned", Value: e.BackupAbandoned}, {Name: "sinks", Value: names(e.Sinks)},
+		{Name: "backup_abandoned", Value: e.BackupAbandoned}, {Name: "sinks", Value: names(e.Sinks)}, {Name: "blob_store", Value: document.OrNull(store)},
 	}
 }
