@@ -17,6 +17,9 @@ import (
 // no text index, so the client needs regular progress reports.
 const searchPageTimeout = time.Second
 
+// statesWithErrors has all states but "finished", whose calls are the most and have no error.
+var statesWithErrors = []string{"received", "waiting", "queued", "running", "failed", "cancelled", "expired"}
+
 // FindCalls searches the call records of all partitions, newest first.
 func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messages.FindCallsRequest]) (*connect.Response[messages.FindCallsResponse], error) {
 	const op, subject = "find", "calls"
@@ -35,7 +38,11 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 		response, err := s.findByKey(bounded, m.Key, owner, m.Row)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 	}
-	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: m.States, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})
+	states := m.States
+	if m.Type != "" && len(states) == 0 && !m.Unfinished {
+		states = statesWithErrors
+	}
+	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: states, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})
 	if err != nil {
 		return nil, err
 	}

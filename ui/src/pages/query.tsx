@@ -14,7 +14,7 @@ const maxRows = 10_000;
 
 const examples: Record<string, string> = {
   "Failures in the last hour": "select socket, error, count(*) calls, max(message) example from call\nwhere state = 'failed' and received > datetime('now', '-1 hour')\ngroup by 1, 2 order by calls desc",
-  "Slowest functions": "select socket, count(*) calls, round(avg(ran), 3) mean_seconds, round(max(ran), 3) max_seconds from call\nwhere received > datetime('now', '-1 hour')\ngroup by 1 order by max_seconds desc limit 10",
+  "Slowest functions": "select socket, sum(succeeded + failed) calls, round(quantile(duration, 0.5), 3) median_seconds, max(duration ->> 'max') max_seconds from metric\nwhere at > datetime('now', '-1 hour')\ngroup by 1 order by max_seconds desc limit 10",
   "Oldest queued calls": "select id, socket, received, waiting from call\nwhere state = 'queued' order by received limit 10",
 };
 
