@@ -67,6 +67,12 @@ func (c *Client) ListActors(ctx context.Context, m *messages.ListActorsRequest) 
 	return Ask(ctx, c, messagesconnect.ActorsClient.List, m)
 }
 
+// FindActors returns a page of the actors that an index selects.
+// Errors: NotFound (the class), Invalid (there is no such index), Unavailable (it is being built).
+func (c *Client) FindActors(ctx context.Context, m *messages.FindActorsRequest) (*messages.ListActorsResponse, error) {
+	return Ask(ctx, c, messagesconnect.ActorsClient.Find, m)
+}
+
 // ListMailboxes returns a page of the keys of a socket that have open calls or overrides.
 // Errors: NotFound, Invalid (the socket has no keyed mailboxes), Unavailable.
 func (c *Client) ListMailboxes(ctx context.Context, m *messages.ListMailboxesRequest) (*messages.ListMailboxesResponse, error) {

@@ -43,6 +43,7 @@ var (
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered
+		ConfigureIndexes PruneIndexes
 		BeginRepair EndRepair
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
 		Backfill ChangeSchedule FireSchedules TransferSchedules

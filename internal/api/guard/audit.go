@@ -65,6 +65,8 @@ func Sign(ctx context.Context, change proto.Message) {
 		m.By = by
 	case *messages.Rollback:
 		m.By = by
+	case *messages.PruneIndexes:
+		m.By = by
 	case *messages.RecordEdit:
 		m.By = by
 	case *messages.BeginErasure:

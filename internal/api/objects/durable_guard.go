@@ -32,6 +32,9 @@ func (o *Service) checkBootstrapped(ctx context.Context, p *messages.Processor) 
 
 // supportedFunctions returns functions as the network's feature level can store them.
 func supportedFunctions(level uint32, module string, functions []*messages.Function) ([]*messages.Function, error) {
+	if err := model.KnowsIndexes(level, functions); err != nil {
+		return nil, err
+	}
 	if level < messages.LevelBlobs {
 		functions = withoutBlobTypes(functions)
 	}

@@ -18,7 +18,8 @@ type call = *messages.CallInfo
 func (r *reading) call() *Table {
 	columns := append(callColumns(),
 		column("socket_id", "text", "ID of the socket that currently has this name", func(c call) any { return r.socketOf(c).GetId() }),
-		column("task_id", "text", "ID of that socket's task", func(c call) any { return r.socketOf(c).GetSocket().GetTask() }))
+		column("task_id", "text", "ID of that socket's task", func(c call) any { return r.socketOf(c).GetSocket().GetTask() }),
+		tagColumn())
 	for i := range columns {
 		switch columns[i].Name {
 		case "received":
@@ -29,7 +30,7 @@ func (r *reading) call() *Table {
 			columns[i].Orders = Along
 		}
 	}
-	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openCalls, rowID: callRowID}
+	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openTaggedCalls, rowID: callRowID}
 }
 
 func callRowID(row any) (int64, error) {
@@ -207,6 +208,8 @@ func listOf(q *Query) (*messages.ListCallsRequest, error) {
 			if request.Name = c.Value; c.Value == "" {
 				return nil, nil
 			}
+		case "tag":
+			request.Tags = []string{c.Value}
 		case "tracking":
 			if _, err := messages.ParseCallID(c.Value); err != nil {
 				return nil, nil

@@ -16,7 +16,7 @@ import (
 const simplerHint = "split the statement into simpler ones"
 
 // exampleValues has the columns that a hint suggests for a comparison.
-var exampleValues = map[string]string{"socket": "NAME", "state": "failed", "error": "TYPE", "class": "PROCESSOR.CLASS"}
+var exampleValues = map[string]string{"socket": "NAME", "state": "failed", "error": "TYPE", "class": "PROCESSOR.CLASS", "attribute": "NAME"}
 
 // narrowHint returns the hint for a scan that reads too much. It suggests only conditions that the table
 // can use and that the query lacks.
@@ -27,6 +27,8 @@ func narrowHint(t *Table, q *Query) string {
 			return slices.ContainsFunc(q.Conditions, func(other Condition) bool { return other.Column == c.Name && other.Is == is })
 		}
 		switch value := exampleValues[c.Name]; {
+		case c.Type == AnyType:
+			hints = append(hints, "narrow the range of "+c.Name)
 		case c.Takes&AtLeast != 0 && has(AtLeast):
 			hints = append(hints, "shorten the period in the condition on "+c.Name)
 		case c.Takes&AtLeast != 0:

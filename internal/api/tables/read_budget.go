@@ -26,6 +26,7 @@ type (
 	}
 	Actors interface {
 		List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
+		Find(context.Context, *connect.Request[messages.FindActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
 		Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
 	}
 	Metrics interface {
@@ -54,7 +55,7 @@ func newReading(sources Sources) *reading {
 }
 
 func (r *reading) tables() []*Table {
-	large := []*Table{r.call(), r.event(), r.dead(), r.actor(), r.metric()}
+	large := []*Table{r.call(), r.event(), r.dead(), r.actor(), r.actorIndex(), r.metric()}
 	for _, t := range large {
 		open := t.open
 		t.open = func(ctx context.Context, q *Query) (Rows, error) {

@@ -45,14 +45,19 @@ func (t *Table) Open(ctx context.Context, q *Query) (Rows, error) { return t.ope
 // Column is one value of each row.
 type Column struct {
 	Name  string
-	Type  string // text, integer, real, boolean, time or json
+	Type  string // text, integer, real, boolean, time, json or any
 	About string
+	// Hidden means that select * omits the column.
+	Hidden bool
 	// Takes lists the conditions on this column that avoid a full scan.
 	Takes Takes
 	// Orders says when the table can return its rows in the order of this column.
 	Orders Orders
 	of     func(row any) any
 }
+
+// AnyType is the type of a column that has numbers and texts. The value of a condition on it is JSON.
+const AnyType = "any"
 
 // Of returns the value in a row: nil, an int64, a float64 or a string.
 func (c *Column) Of(row any) any {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // ParseOverride returns the functions in an override of an app, or the reason why it cannot be parsed.
@@ -31,6 +32,8 @@ func (l Language) overrideInApp(ctx context.Context, m module.Module, functions 
 		if old := functions[i]; f != old {
 			if f.Code = ""; len(f.Settings) == 0 { // the model has the code
 				f.Settings = old.Settings
+			} else if len(setting.OfIndexes(f.Settings)) == 0 { // they belong to the class
+				f.Settings = append(f.Settings, setting.OfIndexes(old.Settings)...)
 			}
 			if f.Kind == messages.FunctionKind_FUNCTION_PLAIN && old.Kind.Durable() {
 				f.Kind = old.Kind

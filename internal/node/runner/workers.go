@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/actors/agent"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -133,12 +134,12 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 			}
 			if ready, ok := e.(worker.Ready); ok && described.App == "" && described.Manifest != "" {
 				manifest, err := readModuleManifest(described, ready.Manifest, masked)
-				all = append(all, agent.Ready{Manifest: manifest, Err: err})
+				all = append(all, w.ready(manifest, err))
 				continue
 			}
 			if ready, ok := e.(worker.Ready); ok && ready.Manifest != "" {
 				manifest, err := w.readFirstFrame(ready.Manifest, masked)
-				all = append(all, agent.Ready{Manifest: manifest, Err: err})
+				all = append(all, w.ready(manifest, err))
 				continue
 			}
 			all = append(all, eventOf(e))
@@ -157,6 +158,17 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 		return nil, err
 	}
 	return workerProcess{p, masked}, nil
+}
+
+// ready returns the event for a worker's manifest, which fails if the network's level is too low for it.
+func (w Workers) ready(m *messages.Manifest, err error) agent.Ready {
+	if err == nil && w.Level != nil {
+		err = model.KnowsIndexes(w.Level(), m.Functions)
+	}
+	if err != nil {
+		return agent.Ready{Err: err}
+	}
+	return agent.Ready{Manifest: m}
 }
 
 // readFirstFrame returns the manifest that an app's worker has reported.

@@ -85,6 +85,16 @@ func class[M interface {
 	})
 }
 
+func findActors(m *messages.FindActorsRequest) []Need {
+	needs := class[*messages.FindActorsRequest](readSocket).needs(m)
+	needs[0].OwnFunctions = true
+	return needs
+}
+
+func pruneIndexes(m *messages.PruneIndexesRequest) []Need {
+	return []Need{on(messages.Kind_KIND_PROCESSOR, m.Processor, EditProcessorCode)}
+}
+
 // socketMetrics returns the rule of a method that reads metrics. Each named socket needs READ_SOCKET.
 // A request without names covers only the sockets that the caller may read.
 func socketMetrics[M interface {
@@ -190,6 +200,9 @@ var methods = map[string]Rule{
 	actors + "Get":    class[*messages.GetActorRequest](readSocket),
 	actors + "Set":    class[*messages.SetActorRequest](EditProcessorCode),
 	actors + "Delete": class[*messages.DeleteActorRequest](EditProcessorCode),
+
+	actors + "Find":         requires(findActors),
+	actors + "PruneIndexes": requires(pruneIndexes),
 
 	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
 	actors + "Watch":   class[*messages.WatchActorRequest](readSocket),

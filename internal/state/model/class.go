@@ -96,7 +96,7 @@ func (c *change) removeClasses(processor *messages.Object, functions []*messages
 		return
 	}
 	for _, class := range RemovedClasses(c, processor.Id, functions) {
-		c.send(messages.GroupID(processor.GetProcessor().Partition), &messages.RemoveClass{Processor: processor.Id, Class: class})
+		c.removeClass(processor, class)
 	}
 }
 
@@ -107,7 +107,7 @@ func (c *change) removeEmptyClass(processor *messages.Object, removed *messages.
 	}
 	p := processor.GetProcessor()
 	if class, _ := messages.SplitMethod(removed.Function); !IsResultStore(p, class) && !slices.Contains(Classes(c, processor.Id), class) {
-		c.send(messages.GroupID(p.Partition), &messages.RemoveClass{Processor: processor.Id, Class: class})
+		c.removeClass(processor, class)
 	}
 }
 

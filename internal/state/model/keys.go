@@ -32,6 +32,7 @@ import (
 //	m/previous/ id                 the code that a processor served before
 //	m/canary/ id                   the route of the latest canary of a pending update
 //	m/settings/ id                 socket settings that wait for a pending update
+//	m/indexes/ id                  the indexes of a processor's actor classes, as a ConfigureIndexes
 //	m/versions/ id                 the versions that a processor's external nodes have brought
 //	m/manifests/ id / version      the manifest of such a version
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear

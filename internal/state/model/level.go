@@ -99,6 +99,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 			c.configureSocket(socket)
 		}
 	}
+	c.adoptIndexes()
 	c.rewiredAll(nil) // what is told of plugs may depend on the level
 	for _, processor := range all(c, messages.Kind_KIND_PROCESSOR) {
 		c.configureProcessor(processor)

@@ -141,6 +141,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.reviewManifest(m) }, true
 	case *messages.Rollback:
 		return func() *messages.Error { return c.rollback(m) }, true
+	case *messages.PruneIndexes:
+		return func() *messages.Error { return c.pruneIndexes(m) }, true
 	case *messages.DecideCanary:
 		return func() *messages.Error { return c.decideCanary(m) }, true
 	case *messages.StoreCommit:

@@ -84,6 +84,7 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 	for _, f := range functions {
 		c.setFunction(processor, f)
 	}
+	c.followIndexes(processor, functions)
 }
 
 // setFunction creates or updates the task of a function.

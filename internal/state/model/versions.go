@@ -171,6 +171,7 @@ func (c *change) updateVersion(s *versionSet, v *messages.StoredVersion, node *m
 func (c *change) storeManifest(s *versionSet, v *messages.StoredVersion, m *messages.Manifest) {
 	v.Revision, v.Digest, v.Warning, v.Conflict = m.Revision, m.Digest, "", ""
 	c.Set(manifestKey(s.processor.Id, v), encode(m))
+	c.addIndexes(s.processor, m.Functions)
 }
 
 // OutdatedVersions returns the current and previous versions that do not support a feature level, each

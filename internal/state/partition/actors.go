@@ -10,8 +10,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Actors returns one actor, a page of the actors of a class that have state, or the number of such
-// actors in a processor.
+// Actors returns one actor, a page of the actors of a class that have state or match a filter, or the
+// number of actors with state in a processor.
 func Actors(view kv.View, group messages.GroupID, q *messages.ActorsQuery) (*messages.ListActorsResponse, error) {
 	const op = "read actors"
 	page := &messages.ListActorsResponse{}
@@ -41,6 +41,13 @@ func Actors(view kv.View, group messages.GroupID, q *messages.ActorsQuery) (*mes
 		page.Actors = actorsByID(view, group, class, q)
 		return page, nil
 	}
+	if q.Where != nil {
+		if err := findActors(view, group, class, q, page); err != nil {
+			return nil, err
+		}
+		return page, nil
+	}
+	page.Indexes = describeIndexes(class.Indexes(view))
 	after, err := keyAfter(op, q.PageToken)
 	if err != nil {
 		return nil, err

@@ -44,6 +44,7 @@ func Check(view kv.View) (err error) {
 	c.paces()
 	c.keys()
 	c.actors()
+	c.indexes()
 	c.actorStreams()
 	c.items()
 	c.queues()

@@ -120,6 +120,10 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		calls.ExpireActor(ctx, t)
 	case timer.PurgeClass:
 		return calls.PurgeClass(ctx, t, budget)
+	case timer.BuildIndex:
+		return calls.BuildIndex(ctx, t, budget)
+	case timer.DropIndex:
+		return calls.DropIndex(ctx, t, budget)
 	case timer.PurgeMaps:
 		return calls.PurgeMaps(ctx, t, budget)
 	case timer.DropActorStream:

@@ -18,6 +18,7 @@ import { useOnce } from "../live/query";
 import { href, Link, setQuery, useRoute } from "../router";
 import { RunDialog } from "../run/form";
 import { ActorCalls } from "./actor-calls";
+import { ActorFilterForm, filterOf } from "./actor-filter";
 import { ActorMaps } from "./actor-maps";
 import { ActorNotifications } from "./actor-notifications";
 
@@ -93,40 +94,53 @@ function ClassCard({ name, methods }: { name: string; methods: ObjectJSON[] }) {
 
 function Class({ name }: { name: string }) {
   useSetTrail("/actors", { name });
-  const [pageToken, pager] = usePager();
-  const live = useLive("Actors/List", { class: name, rows: 50, state: true, pageToken }, 5000);
+  const condition = useRoute().query.get("where") ?? "";
+  const { data } = useLive("Actors/List", { class: name, rows: 1 }, 5000);
   const open = (event: FormEvent<HTMLFormElement>) => (event.preventDefault(), setQuery({ id: `${new FormData(event.currentTarget).get("actor")}` }));
   return (
     <section>
       <header className="title">
         <h1><Text>{name}</Text></h1>
-        {live.data && <span className="muted">{count(live.data.total, "actor")} with state</span>}
+        {data && <span className="muted">{count(data.total, "actor")} with state</span>}
+        {data?.indexes && <ActorFilterForm key={condition} indexes={data.indexes} condition={condition} />}
         <form className="actions" onSubmit={open}>
           <input name="actor" aria-label="Actor ID" placeholder="Actor ID" required autoCapitalize="off" />
           <button>Open</button>
         </form>
       </header>
-      <LiveData live={live}>
-        {({ actors, nextPageToken }) => (
-          <>
-            {actors ? (
-              <Table
-                rows={actors} keyOf={({ actorId }) => actorId}
-                columns={[
-                  { name: "ID", className: "name", cell: ({ actorId }) => <Link to={href("/actors", { class: name, id: actorId })}><Text>{actorId}</Text></Link> },
-                  { name: "State", className: "wide", cell: ({ state }) => <Text className="mono muted">{firstLine(state)}</Text> },
-                  { name: "Size", className: "number", cell: (actor) => size(actor.size) },
-                  { name: "Updated", labelled: true, cell: ({ updated }) => <Time at={updated} /> },
-                ]}
-              />
-            ) : (
-              <Empty title="No actor has stored state">Enter any ID above to open that actor and call its methods.</Empty>
-            )}
-            {pager(nextPageToken)}
-          </>
-        )}
-      </LiveData>
+      <ActorTable key={condition} name={name} condition={condition} />
     </section>
+  );
+}
+
+/** ActorTable lists a class's actors, or those that meet a condition on an indexed attribute. */
+function ActorTable({ name, condition }: { name: string; condition: string }) {
+  const [pageToken, pager] = usePager();
+  const live = useLive(condition ? "Actors/Find" : "Actors/List", { class: name, rows: 50, state: true, pageToken, ...(condition && { where: filterOf(condition) }) }, 5000);
+  return (
+    <LiveData live={live}>
+      {({ actors, nextPageToken }) => (
+        <>
+          {actors ? (
+            <Table
+              rows={actors} keyOf={({ actorId }) => actorId}
+              columns={[
+                { name: "ID", className: "name", cell: ({ actorId }) => <Link to={href("/actors", { class: name, id: actorId })}><Text>{actorId}</Text></Link> },
+                ...(condition ? [{ name: "Value", cell: ({ indexValue }: ActorInfo) => <Text className="mono">{firstLine(indexValue)}</Text> }] : []),
+                { name: "State", className: "wide", cell: ({ state }) => <Text className="mono muted">{firstLine(state)}</Text> },
+                { name: "Size", className: "number", cell: (actor) => size(actor.size) },
+                { name: "Updated", labelled: true, cell: ({ updated }) => <Time at={updated} /> },
+              ]}
+            />
+          ) : condition ? (
+            <Empty title="No actor matches">To find a string that looks like a number, put it in double quotes.</Empty>
+          ) : (
+            <Empty title="No actor has stored state">Enter any ID above to open that actor and call its methods.</Empty>
+          )}
+          {pager(nextPageToken)}
+        </>
+      )}
+    </LiveData>
   );
 }
 

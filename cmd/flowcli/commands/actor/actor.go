@@ -24,6 +24,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/indexkey"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
@@ -40,13 +41,21 @@ one of its methods has stored some.`,
 }
 
 func newActorLs(c *cli.CLI) *cobra.Command {
-	return &cobra.Command{
+	var conditions []string
+	cmd := &cobra.Command{
 		Use:               "ls [CLASS]",
 		Short:             "List actor classes, or the stored actors of one class",
-		Example:           "flowcli ls actors\nflowcli ls actors shop.Cart\nflowcli -o jsonl ls actors shop.Cart",
+		Example:           "flowcli ls actors\nflowcli ls actors shop.Cart\nflowcli ls actors shop.Account --where status=open\nflowcli -o jsonl ls actors shop.Cart",
 		Args:              command.OneAnd("to show one actor, run: flowcli actor show CLASS %s"),
 		ValidArgsFunction: completeClasses(c),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			where, err := indexkey.ParseFilter(conditions)
+			if err != nil {
+				return err
+			}
+			if where != nil && len(args) == 0 {
+				return messages.Errorf(messages.Invalid, "list actors", "", "--where needs a class").WithHint("list the classes with: flowcli ls actors")
+			}
 			net, err := c.ConnectToRead()
 			if err != nil {
 				return err
@@ -54,9 +63,15 @@ func newActorLs(c *cli.CLI) *cobra.Command {
 			if len(args) == 0 {
 				return listClasses(cmd.Context(), c, net)
 			}
-			return listActors(cmd.Context(), c, net, resolveClass(cmd.Context(), net, args[0]))
+			class := resolveClass(cmd.Context(), net, args[0])
+			if where != nil {
+				return findActors(cmd.Context(), c, net, class, where)
+			}
+			return listActors(cmd.Context(), c, net, class)
 		},
 	}
+	cmd.Flags().StringArrayVar(&conditions, "where", nil, "list the actors whose indexed attribute meets this `condition`, such as status=open or 'due<2027-02'; repeat it for a range")
+	return cmd
 }
 
 func newActorShow(c *cli.CLI) *cobra.Command {

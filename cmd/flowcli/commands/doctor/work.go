@@ -37,6 +37,7 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 		w.Warnings = append(w.Warnings, Finding{"other sockets", Warn, fmt.Sprintf("warnings that are not listed: %d", n), ""})
 	}
 	w.Warnings = append(w.Warnings, examineStalled(ctx, net)...)
+	w.Warnings = append(w.Warnings, examineIndexes(ctx, net)...)
 	report, _ := net.Demand(ctx)
 	w.Warnings = append(w.Warnings, examineDemand(report)...)
 	for _, kind := range []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_SOURCE} {

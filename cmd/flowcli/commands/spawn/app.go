@@ -112,7 +112,7 @@ func (s *spawning) spawnApp(ctx context.Context, flags *pflag.FlagSet, timeout *
 	if err := s.awaitSockets(ctx, timeout, wait); err != nil {
 		return err
 	}
-	return s.print()
+	return s.finish(ctx)
 }
 
 // awaitSockets waits until the network has applied the manifest, and lists the sockets by name.

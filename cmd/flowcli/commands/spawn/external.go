@@ -67,5 +67,5 @@ func (s *spawning) pruneExternal(ctx context.Context) error {
 		return err
 	}
 	slices.Sort(s.sockets)
-	return s.print()
+	return s.finish(ctx)
 }

@@ -54,5 +54,5 @@ func (s *spawning) finishManaged(ctx context.Context, functions []string, timeou
 		return at
 	}
 	slices.SortStableFunc(s.sockets, func(a, b string) int { return position(a) - position(b) })
-	return s.print()
+	return s.finish(ctx)
 }

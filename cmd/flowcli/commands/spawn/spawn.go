@@ -125,7 +125,7 @@ flowcli spawn -n proc1`,
 	flags.Var(timeout, "timeout", "how long to wait until the processor is ready, in seconds or with a unit (default no timeout)")
 	flags.String("prefix", "", "prefix for the socket, processor and queue names; for example, --prefix two names the sockets two.MODULE.FUNCTION")
 	noWait := flags.Bool("no-wait", false, "do not wait until the processor is ready")
-	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls")
+	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls, and drop the indexes that the code no longer declares")
 	force := flags.Bool("force", false, "deploy even if that removes an actor class and deletes its stored state. With --prune, also cancel the pending calls of the pruned sockets")
 	envFile := flags.String("env-file", "", "local .env file whose variables are stored as secrets and passed to workers")
 	dryRun := flags.Bool("dry-run", false, "import the code on this machine, and print its sockets and warnings without deploying it")
@@ -192,7 +192,7 @@ flowcli spawn -n proc1`,
 				s.warnAboutExpiry(ctx, o)
 			}
 		}
-		return s.print()
+		return s.finish(cmd.Context())
 	}
 	return cmd
 }

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -30,6 +31,11 @@ func declared(c tables.Column) string {
 		return "INTEGER"
 	case "real":
 		return "REAL"
+	case tables.AnyType:
+		return "BLOB" // has no type affinity
+	}
+	if c.Hidden {
+		return "TEXT HIDDEN"
 	}
 	if c.Name == "state" {
 		return "TEXT COLLATE NOCASE" // also match FAILED
@@ -159,13 +165,33 @@ func (t *table) query(text string, values []sqlite3.Value) *tables.Query {
 		}
 	}
 	for i, v := range values {
-		if v.Type() != sqlite3.TEXT || !utf8.Valid(v.RawText()) {
-			continue // the engine compares it, by its rules of type affinity
-		}
 		at := numbers[4+3*i:]
-		q.Conditions = append(q.Conditions, tables.Condition{Column: t.Columns[at[0]].Name, Is: tables.Takes(at[1]), Value: v.Text(), Literal: at[2] == 1})
+		if value, ok := conditionValue(t.Columns[at[0]], v); ok {
+			q.Conditions = append(q.Conditions, tables.Condition{Column: t.Columns[at[0]].Name, Is: tables.Takes(at[1]), Value: value, Literal: at[2] == 1})
+		}
 	}
 	return q
+}
+
+// conditionValue returns the value that a column is compared with. If it reports false, only the engine
+// can compare the value, by its rules of type affinity.
+func conditionValue(c tables.Column, v sqlite3.Value) (string, bool) {
+	var value any
+	switch kind := v.Type(); {
+	case kind == sqlite3.TEXT && utf8.Valid(v.RawText()):
+		if c.Type != tables.AnyType {
+			return v.Text(), true
+		}
+		value = v.Text()
+	case kind == sqlite3.INTEGER && c.Type == tables.AnyType:
+		value = v.Int64()
+	case kind == sqlite3.FLOAT && c.Type == tables.AnyType:
+		value = v.Float()
+	default:
+		return "", false
+	}
+	text, err := json.Marshal(value) // fails for an infinite number
+	return string(text), err == nil
 }
 
 func (t *table) Open() (sqlite3.VTabCursor, error) { return &cursor{table: t}, nil }

@@ -51,6 +51,7 @@ func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*me
 		class.Save(ctx.Tx)
 	}
 	exchangeStateBlobs(ctx, id, state.JSON)
+	reindex(ctx, class, id, state.JSON)
 	if len(writes) > 0 && !class.HasMaps && hasStoredMaps(ctx) {
 		class.HasMaps = true
 		class.Save(ctx.Tx)
@@ -69,6 +70,7 @@ func deleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
 	dropExpiry(ctx, id)
 	if class, ok := actor.LoadClass(ctx.Tx, id.Scope); ok && actor.Exists(ctx.Tx, id) {
 		exchangeStateBlobs(ctx, id, nil)
+		reindex(ctx, class, id, nil)
 		deleteMaps(ctx, id)
 		deleteNotifications(ctx, id)
 		actor.Delete(ctx.Tx, id)
@@ -203,6 +205,9 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 		deleteActor(ctx, id, 0)
 		return &messages.Reply{}, nil
 	}
+	if attribute := TakenAttribute(ctx.Tx, id, c.State); attribute != "" {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "%s", notUnique(attribute))
+	}
 	replaceState(ctx, id, c.State)
 	return &messages.Reply{}, nil
 }
@@ -233,6 +238,7 @@ func RemoveClasses(ctx *apply.Context, processor string) {
 }
 
 func removeClass(ctx *apply.Context, class *actor.Class, processor, name string) {
+	replaceIndexes(ctx, class, nil)
 	class.Delete(ctx.Tx, processor, name)
 	ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: timer.Seq(uint64(class.Scope))})
 	RulesChanged(ctx, class.Scope, nil)

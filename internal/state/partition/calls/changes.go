@@ -38,6 +38,9 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 		if problem := checkState(ctx, c.State); problem != "" {
 			return badResult("%s", problem)
 		}
+		if attribute := TakenAttribute(ctx.Tx, keyed.Of(rec.Call), c.State); attribute != "" {
+			return &messages.Failure{Type: messages.FailureNotUnique, Message: notUnique(attribute)}
+		}
 	}
 	if len(c.Reminders) > messages.MaxRequests {
 		return badResult("the method set %d reminders (limit %d)", len(c.Reminders), messages.MaxRequests)

@@ -7,6 +7,8 @@
 //	A/m/ scope(4) method          the ID of the method's socket
 //	A/d/ ID                       the number of delayed calls that are not reminders
 //	A/f/ ID                       Feed
+//	A/i/ scope(4)                 the class's list of Index
+//	A/j/ index(4) value actor     an Entry of an index; empty
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
 //	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses
@@ -41,8 +43,15 @@ type Class struct {
 	LoadTime int64 // milliseconds that the constructor last took; 0 unless that exceeds messages.SlowLoad
 	HasMaps  bool  // an actor has written a stored map; otherwise no call needs to look for one
 
-	readers []byte // see AddReader
+	hasIndexes bool   // otherwise no write needs to look for them
+	readers    []byte // see AddReader
 }
+
+// The flags of a stored class.
+const (
+	flagMaps = 1 << iota
+	flagIndexes
+)
 
 func nameKey(processor, class string) []byte {
 	return append(codec.Text([]byte(names), processor), class...)
@@ -72,7 +81,10 @@ func LoadClass(view kv.View, scope uint32) (*Class, bool) {
 	if r.More() {
 		c.LoadTime = r.Int()
 	}
-	c.HasMaps = r.More() && r.Uint() == 1
+	if r.More() {
+		flags := r.Uint()
+		c.HasMaps, c.hasIndexes = flags&flagMaps != 0, flags&flagIndexes != 0
+	}
 	c.readers = bytes.Clone(r.Rest)
 	return c, true
 }
@@ -95,14 +107,19 @@ func NewClass(tx kv.Tx, processor, name string, scope uint32) *Class {
 // Save writes the class.
 func (c *Class) Save(tx kv.Tx) {
 	b := binary.AppendUvarint(binary.AppendVarint(nil, c.Expire), c.Actors)
-	if c.LoadTime > 0 || c.HasMaps {
+	var flags byte
+	if c.HasMaps {
+		flags |= flagMaps
+	}
+	if c.hasIndexes {
+		flags |= flagIndexes
+	}
+	if c.LoadTime > 0 || flags != 0 {
 		b = binary.AppendVarint(b, c.LoadTime)
 	}
 	hasReaders := c.LoadTime > 0 && len(c.readers) > 0
-	if c.HasMaps {
-		b = append(b, 1)
-	} else if hasReaders {
-		b = append(b, 0)
+	if flags != 0 || hasReaders {
+		b = append(b, flags)
 	}
 	if hasReaders {
 		b = append(b, c.readers...)

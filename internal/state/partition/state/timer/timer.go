@@ -76,6 +76,9 @@ const (
 	DropActorStream Kind = 42 // an actor's notifications or undo log continue to be deleted; target: the stream's number
 	ForgetDeletion  Kind = 43 // the deletion of an actor's notifications is forgotten; target: the deletion's number and the actor's ID
 
+	BuildIndex Kind = 45 // an index continues to be built; target: its class's scope(4) and its number(4), value: after which actor
+	DropIndex  Kind = 46 // a dropped index continues to be deleted; target: its number, value: from which entry
+
 	ResumeStalled Kind = 63 // calls that stalled without their version resume; target: from which position, and the processor's ID
 
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash

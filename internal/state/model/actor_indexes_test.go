@@ -1,0 +1,131 @@
+package model
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// indexedManifest declares the class a.Cart with settings of the form NAME=VALUE.
+func (w *world) indexedManifest(settings ...string) *messages.Manifest {
+	m := w.manifest(1, "a.Cart.add", "a.f")
+	m.Functions[0].Kind = messages.FunctionKind_FUNCTION_METHOD
+	for _, s := range settings {
+		name, value, _ := strings.Cut(s, "=")
+		m.Functions[0].Settings = append(m.Functions[0].Settings, &messages.Setting{Name: name, Value: value})
+	}
+	return m
+}
+
+// wantIndexes checks what the partition has received last. An index has ! if it is unique, and ? if it is undeclared.
+func (w *world) wantIndexes(want string) {
+	w.t.Helper()
+	var got []string
+	for _, m := range w.sent(messages.GroupID(w.processor("shop").GetProcessor().Partition)) {
+		if m, ok := m.(*messages.ConfigureIndexes); ok {
+			got = nil
+			for _, d := range m.Indexes {
+				got = append(got, d.Attribute+map[bool]string{true: "!"}[d.Unique]+map[bool]string{true: "?"}[d.Undeclared]+d.DefaultValue)
+			}
+		}
+	}
+	if strings.Join(got, " ") != want {
+		w.t.Errorf("the indexes are %q, want %q", got, want)
+	}
+}
+
+func TestOnlyPruningDropsAnIndex(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes)
+	first := []string{"index=status", `index_defaults={"status":1}`}
+	w.reportsApp(w.indexedManifest(first...))
+	w.wantIndexes("status1")
+	w.pushApp("c2", true)
+	w.reportsApp(w.indexedManifest("index=status", "unique=email", `index_defaults={"status":2}`))
+	w.wantIndexes("email! status2")
+	w.do(w.rollbackOf("shop"))
+	w.reportsApp(w.indexedManifest(first...))
+	w.wantIndexes("email? status1")
+	w.do(&messages.PruneIndexes{Processor: "shop"})
+	w.wantIndexes("status1")
+	w.refused(&messages.PruneIndexes{Processor: "other"}, messages.NotFound, "other")
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Force: true}) // Check looks for leftovers
+}
+
+func TestCanaryAddsItsIndexesButNotItsRules(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes)
+	w.reportsApp(w.indexedManifest("index=status", `index_defaults={"status":1}`))
+	w.set("shop", &messages.Processor{Canary: "10%"}, canaryField)
+	w.pushApp("c2", false)
+	next := w.indexedManifest("unique=status,email", `index_defaults={"status":2}`)
+	w.reportsApp(next)
+	w.do(&messages.PruneIndexes{Processor: "shop"})
+	w.wantIndexes("email? status1")
+	w.do(w.verdict("shop", ""))
+	w.reportsApp(next)
+	w.wantIndexes("email! status!2")
+}
+
+func TestVersionsWithNodesKeepTheirIndexes(t *testing.T) {
+	w := atLevel(t, messages.LevelIndexes)
+	w.do(processorToken("shop"))
+	start := func(node string, settings ...string) {
+		up := externalUp(node)
+		up.Node.FeatureLevel = messages.LevelIndexes
+		w.do(up)
+		w.do(loaded(node, w.indexedManifest(settings...)))
+	}
+	start("v1-a", "unique=old")
+	start("v1-b", "unique=old")
+	start("v1-c", "unique=old")
+	start("v2-a", "unique=new")
+	w.wantCurrent("v1")
+	w.do(&messages.PruneIndexes{Processor: "shop"})
+	w.wantIndexes("new? old!")
+	w.stopNodes("v1-a", "v1-b", "v1-c")
+	w.wantCurrent("v2")
+	w.wantIndexes("new! old?")
+	w.do(&messages.PruneIndexes{Processor: "shop"})
+	w.wantIndexes("new!")
+}
+
+func TestRemovedClassForgetsItsIndexes(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes)
+	w.reportsApp(w.indexedManifest("index=status"))
+	w.pushApp("c2", true)
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.review(&messages.ReviewManifest{})
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.acknowledge(1)
+	if left := Indexes(w.state, w.processor("shop").Id); len(left) > 0 {
+		t.Errorf("the indexes are %v", left)
+	}
+}
+
+func TestIndexesWaitForTheirLevel(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes-1)
+	m := w.indexedManifest("index=status")
+	if err := KnowsIndexes(messages.LevelIndexes-1, m.Functions); !errors.Is(err, messages.Conflict) || KnowsIndexes(messages.LevelIndexes-1, m.Functions[1:]) != nil {
+		t.Errorf("got the error %v", err)
+	}
+	w.reportsApp(m) // as an older node could
+	w.wantIndexes("")
+	w.do(&messages.NodeUp{Node: &messages.NodeInfo{Id: "node-a", Name: "a", Boot: 2, Cpus: 8, FeatureLevel: messages.LevelIndexes}})
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelIndexes})
+	w.wantIndexes("status")
+}
+
+func TestClassKeepsALimitedNumberOfUnusedIndexes(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes)
+	for i := range maxKeptIndexes + 2 {
+		name := strings.Repeat("a", i+1)
+		w.pushApp("c"+name, false)
+		w.reportsApp(w.indexedManifest("index=" + name))
+		indexes := Indexes(w.state, w.processor("shop").Id)
+		if len(indexes) > maxKeptIndexes+1 || !slices.ContainsFunc(indexes, func(d *messages.DeclaredIndex) bool { return d.Attribute == name }) {
+			t.Fatalf("after %d deployments, the indexes are %v", i+1, indexes)
+		}
+	}
+}

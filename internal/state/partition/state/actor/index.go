@@ -1,0 +1,138 @@
+package actor
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/codec"
+	"github.com/elasticcode/flow/messages/indexkey"
+)
+
+const (
+	indexLists   = "A/i/"
+	indexEntries = "A/j/"
+)
+
+// Index orders the actors of a class by one attribute of their state.
+type Index struct {
+	Number    uint32 // is never reused, so a dropped index can be deleted in pieces
+	Attribute string
+	Default   string // JSON; the value of a state that lacks the attribute
+	Unique    bool
+
+	Undeclared bool   // the current code does not declare it
+	Building   bool   // some actors may lack their entry, but no entry is wrong
+	Progress   uint64 // the actors that the build has read
+}
+
+// Indexes returns the indexes of a class, sorted by attribute.
+func (c *Class) Indexes(view kv.View) (all []Index) {
+	if !c.hasIndexes {
+		return nil
+	}
+	value, _ := view.Get(scoped(indexLists, c.Scope))
+	for r := (codec.Reader{What: "indexes of an actor class", Rest: value}); r.More(); {
+		all = append(all, Index{r.Uint32(), r.Text(), r.Text(), r.Flag(), r.Flag(), r.Flag(), r.Uint()})
+	}
+	return all
+}
+
+// SaveIndexes replaces the indexes of a class, and saves the class if necessary. It changes no entries.
+func (c *Class) SaveIndexes(tx kv.Tx, all []Index) {
+	var b []byte
+	for _, x := range all {
+		b = codec.Text(codec.Text(binary.BigEndian.AppendUint32(b, x.Number), x.Attribute), x.Default)
+		b = binary.AppendUvarint(codec.Flag(codec.Flag(codec.Flag(b, x.Unique), x.Undeclared), x.Building), x.Progress)
+	}
+	if len(all) > 0 {
+		tx.Set(scoped(indexLists, c.Scope), b)
+	} else if c.hasIndexes {
+		tx.Delete(scoped(indexLists, c.Scope))
+	}
+	if c.hasIndexes != (len(all) > 0) {
+		c.hasIndexes = len(all) > 0
+		c.Save(tx)
+	}
+}
+
+// Entry is an actor's position in an index.
+type Entry struct {
+	Value []byte // see package indexkey
+	Actor string
+}
+
+// Position returns the bytes by which an index orders the entry.
+func (e Entry) Position() string { return string(e.Value) + e.Actor }
+
+func entryKey(number uint32, e Entry) []byte {
+	b := append(make([]byte, 0, len(indexEntries)+4+len(e.Value)+len(e.Actor)), indexEntries...)
+	return append(append(binary.BigEndian.AppendUint32(b, number), e.Value...), e.Actor...)
+}
+
+// SetEntry adds an entry to an index, unless its value is nil.
+func SetEntry(tx kv.Tx, number uint32, e Entry) {
+	if e.Value != nil {
+		tx.Set(entryKey(number, e), []byte{})
+	}
+}
+
+// DeleteEntry removes an entry from an index, unless its value is nil.
+func DeleteEntry(tx kv.Tx, number uint32, e Entry) {
+	if e.Value != nil {
+		tx.Delete(entryKey(number, e))
+	}
+}
+
+// HasEntry reports whether an index has an entry.
+func HasEntry(view kv.View, number uint32, e Entry) bool {
+	_, ok := view.Get(entryKey(number, e))
+	return ok
+}
+
+// Entries returns the entries of an index whose positions are in an interval.
+func Entries(view kv.View, number uint32, in indexkey.Interval, reverse bool) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		if in.From >= in.To {
+			return
+		}
+		scan := view.Scan
+		if reverse {
+			scan = view.ScanBack
+		}
+		for k := range scan(entryKey(number, Entry{Actor: in.From}), entryKey(number, Entry{Actor: in.To})) {
+			position := k[len(indexEntries)+4:]
+			n := indexkey.Len(position)
+			if !yield(Entry{bytes.Clone(position[:n]), string(position[n:])}) {
+				return
+			}
+		}
+	}
+}
+
+// From returns the interval of all positions from one on.
+func From(position string) indexkey.Interval { return indexkey.Interval{From: position, To: "\xff"} }
+
+// WithValue returns the interval of the positions that have a value.
+func WithValue(value []byte) indexkey.Interval {
+	return indexkey.Interval{From: string(value), To: string(value) + "\xff"}
+}
+
+// MustBeUnique reports whether only one actor may have a value.
+func (x Index) MustBeUnique(value []byte) bool {
+	return x.Unique && value != nil && !indexkey.IsEmptyString(value) && !bytes.Equal(value, indexkey.Encode([]byte(x.Default)))
+}
+
+// IndexCensus returns the number of entries of each index, and the classes that have a list of indexes.
+// It is for checks.
+func IndexCensus(view kv.View) (entries map[uint32]int, scopes []uint32) {
+	entries = map[uint32]int{}
+	for k := range view.Scan([]byte(indexEntries), kv.PrefixEnd([]byte(indexEntries))) {
+		entries[binary.BigEndian.Uint32(k[len(indexEntries):])]++
+	}
+	for k := range view.Scan([]byte(indexLists), kv.PrefixEnd([]byte(indexLists))) {
+		scopes = append(scopes, binary.BigEndian.Uint32(k[len(indexLists):]))
+	}
+	return entries, scopes
+}
