@@ -9,7 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/setting"
+	codesetting "github.com/elasticcode/flow/messages/setting"
 )
 
 // A processor keeps every index that any of its code has declared, until a user prunes it, so a canary
@@ -25,7 +25,7 @@ const maxKeptIndexes = 4 * messages.MaxIndexes
 // not call it, because older replicas accept such functions.
 func KnowsIndexes(level uint32, functions []*messages.Function) error {
 	for _, f := range functions {
-		if level < messages.LevelIndexes && slices.ContainsFunc(f.Settings, setting.IsOfIndex) {
+		if level < messages.LevelIndexes && slices.ContainsFunc(f.Settings, codesetting.IsOfIndex) {
 			class, _ := messages.SplitMethod(f.Name)
 			return messages.Errorf(LowLevelKind(level), "deploy", "class "+class, "upgrade required: the network is at feature level %d, but indexes need level %d", level, messages.LevelIndexes).
 				WithHint("flowcli upgrade check lists the nodes that need an upgrade")
@@ -59,7 +59,7 @@ func mergeIndexes(lists ...[]*messages.DeclaredIndex) []*messages.DeclaredIndex 
 func indexesOf(functions []*messages.Function) (indexes []*messages.DeclaredIndex) {
 	for _, f := range functions {
 		if !f.Retired {
-			declared, _ := setting.Indexes(f.Name, f.Kind, f.Settings) // the deployment has reported invalid settings
+			declared, _ := codesetting.Indexes(f.Name, f.Kind, f.Settings) // the deployment has reported invalid settings
 			indexes = append(indexes, declared...)
 		}
 	}

@@ -33,6 +33,7 @@ const (
 	ErrPanic      ErrorType = "panic"      // the function panicked
 	ErrBadValue   ErrorType = "bad_value"  // a value does not decode into its declared type
 	ErrBadResult  ErrorType = "bad_result" // a value cannot be encoded, or exceeds a limit
+	ErrNotUnique  ErrorType = "not_unique" // a method took another actor's value of a [Unique] field
 	ErrRefused    ErrorType = "refused"    // an event was refused instead of answered
 	ErrUnanswered ErrorType = "unanswered" // the call ended without replying to an ask
 )

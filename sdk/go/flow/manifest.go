@@ -80,7 +80,7 @@ func (f *function) check() error {
 	if name := schema.Unexported(f.state); name != "" {
 		return fmt.Errorf("the state's field %s is unexported, so its value would be lost; export it, or add the tag `json:\"-\"`", name)
 	}
-	return nil
+	return f.checkIndexes()
 }
 
 // manifest returns the JSON form of flow.v1.Manifest.
@@ -144,9 +144,9 @@ func (a app) settings(f *function) (settings []object) {
 		}
 	}
 	for _, o := range options {
-		if o.name != "" && !slices.Contains(workerOptions, o.name) {
+		if o.name != "" && !o.isIndex() && !slices.Contains(workerOptions, o.name) {
 			settings = append(settings, object{"name": o.name, "value": o.text()})
 		}
 	}
-	return settings
+	return append(settings, a.indexSettings(f)...)
 }

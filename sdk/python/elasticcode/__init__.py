@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from ._functions._batching import batched
     from ._functions._steps import step
     from ._functions._webhook import Request, Response, webhook
+    from ._lookups import find_actors as find_actors
     from ._results._events import Event as Event
     from ._results._items import Items
     from ._results._progress import Progress
@@ -54,6 +55,7 @@ _LATER = {
         "_functions._batching": "batched",
         "_functions._steps": "step",
         "_functions._webhook": "Request Response webhook",
+        "_lookups": "find_actors",
         "_results._events": "Event",
         "_results._items": "Items",
         "_results._progress": "Progress",

@@ -9,7 +9,7 @@ from ._settings_table import ACTOR
 from .errors import Refused
 
 if TYPE_CHECKING:
-    from collections.abc import Coroutine
+    from collections.abc import Coroutine, Sequence
 
     from typing_extensions import Concatenate, ParamSpec, Unpack
 
@@ -28,8 +28,8 @@ _BUILT_IN = (type(dict.pop), type(vars(dict)["fromkeys"]))  # the types of the m
 @overload
 def actor(cls: type[A], /) -> type[A]: ...
 @overload
-def actor(*, name: str | None = None, **settings: Unpack[ActorSettings]) -> Callable[[type[A]], type[A]]: ...
-def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> Any:
+def actor(*, name: str | None = None, index: Sequence[str] = (), unique: Sequence[str] = (), **settings: Unpack[ActorSettings]) -> Callable[[type[A]], type[A]]: ...
+def actor(cls: Any = None, /, *, name: str | None = None, index: Sequence[str] = (), unique: Sequence[str] = (), **settings: Any) -> Any:
     """A decorator that makes a class an actor. Each public method becomes a socket, and the public attributes are the
     state.
 
@@ -41,14 +41,21 @@ def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> An
     an app, it can include the old module, as in `name="old.module.Cart"`. With `run_ahead=True`, a method can
     start before the previous one has committed, so it must have no effects outside Flow. The other settings are those
     of `@task`, and apply to every method.
+
+    `index` and `unique` list the attributes by which `find_actors` can search. A method that takes another actor's
+    value of a `unique` attribute fails with the error type `not_unique`.
     """
-    _settings.check("actor", settings, ACTOR, ("name",))
+    _settings.check("actor", settings, ACTOR, ("name", "index", "unique"))
 
     def mark(cls: Any) -> Any:
         if not isinstance(cls, type):
             raise TypeError(f"@actor can only be applied to a class, not {cls!r}")
         cls.__actor_name__ = name or cls.__name__  # type: ignore[attr-defined]
         cls.__actor_settings__ = settings  # type: ignore[attr-defined]
+        if index or unique:
+            from ._indexes import settings_of  # few classes need it
+
+            cls.__actor_settings__ = {**settings, **settings_of(cls, index or (), unique or ())}  # type: ignore[attr-defined]
         return cls
 
     return mark if cls is None else mark(cls)

@@ -99,6 +99,9 @@ class Local(_client.Here):
             return _subjects.create_token(request, self.functions)
         if method == "Actors/Watch":
             return scheduler.notifications((request["class"], request["actorId"]), request["offset"], wait)
+        if method == "Actors/Find":
+            scheduler.catch_up()
+            return scheduler.indexes(request["class"]).find(request)
         if method == "Tasks/FindCalls":
             keyed = self._keyed.get(request["key"], {}).values()
             return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}

@@ -62,7 +62,9 @@ type indexModel struct {
 
 func (m *indexModel) pick(values []string) string { return values[m.r.IntN(len(values))] }
 
-func (m *indexModel) actorID() string { return m.pick([]string{"", "a", "ab", "b", "c", "d", "e", "é"}) }
+func (m *indexModel) actorID() string {
+	return m.pick([]string{"", "a", "ab", "b", "c", "d", "e", "é"})
+}
 
 func (m *indexModel) state() string {
 	var members []string

@@ -23,6 +23,7 @@ FUNCTION = (ast.FunctionDef, ast.AsyncFunctionDef)
 MUTABLE = (ast.List, ast.Dict, ast.Set, ast.ListComp, ast.DictComp, ast.SetComp)
 MUTABLE_TYPES = ("list", "dict", "set", "bytearray", "defaultdict", "deque", "Counter", "OrderedDict")
 HOOKS = ("on_start", "around_call")
+INDEXES = ("index", "unique")
 PLAIN_BASES = ("object", "ABC", "Generic", "Protocol", "BaseModel")  # they have no methods that get sockets
 BLOB_TYPES = ("Blob", "File", "Directory")
 
@@ -241,6 +242,8 @@ class Declarations:
         for keyword in keywords:
             try:
                 setting = {"name": keyword.arg, "value": flag_value(keyword.value)}
+                if keyword.arg in INDEXES:
+                    ast.literal_eval(keyword.value)  # a name in the list is a variable, and not an exception class
             except (ValueError, TypeError):
                 setting = {"name": keyword.arg, "value": ast.get_source_segment(self.text, keyword.value) or "...", "unread": True}
             if keyword.arg not in (None, "pure") and setting["value"]:  # only flowcli uses pure
@@ -324,7 +327,27 @@ class Declarations:
         self.check_state(node, members, functions.get("__init__"))
         inherited = [keyword for keyword in keywords if keyword.arg != "name"]
         placeholder = [{"name": name + ".*", "kind": "method", "parameters": []}] if self.has_foreign_base(node) else []
-        return [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)] + placeholder
+        entries = [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)]
+        defaults = self.index_defaults(members, self.settings(inherited), bool(placeholder))
+        return [dict(entry, settings=entry["settings"] + defaults) for entry in entries] + placeholder
+
+    def index_defaults(self, members: list, settings: list, has_foreign_base: bool) -> list:
+        """Returns the setting with the defaults of a class's indexed attributes, if it has any."""
+        assigned = {}
+        for member in members:
+            if isinstance(member, (ast.Assign, ast.AnnAssign)) and member.value is not None:
+                for target in member.targets if isinstance(member, ast.Assign) else [member.target]:
+                    parts = getattr(target, "elts", None)
+                    assigned.update({dotted(part): target for part in parts} if parts else {dotted(target): member.value})
+        defaults = {}
+        for name in [name for setting in settings if setting["name"] in INDEXES and not setting.get("unread") for name in setting["value"].split(",")]:
+            try:
+                value = ast.literal_eval(assigned[name]) if name in assigned or has_foreign_base else None
+            except (KeyError, ValueError, TypeError):  # a worker reports it
+                return [{"name": "index_defaults", "value": name, "unread": True}]
+            if isinstance(value, (str, int, float)) and value not in (float("inf"), -float("inf")):
+                defaults[name] = value
+        return [{"name": "index_defaults", "value": json.dumps(defaults)}] if defaults else []
 
     def has_foreign_base(self, node, seen=()):
         """Reports whether a class may inherit methods from another module."""

@@ -184,6 +184,9 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         return
     activation, result, text = returned
     changes = json.loads(text or "{}")
+    if violation := scheduler.indexes(key[0]).violation(key[1], changes):
+        scheduler.fail(call, violation)
+        return
     requests = changes.get("requests", ())
     children = {request["number"]: scheduler.child(call, request) for request in requests if "event" not in request}
     if rejected := next((child for child in children.values() if isinstance(child, dict)), None):

@@ -23,6 +23,7 @@ from ..call import _local
 from ..errors import NotFound, Refused, RemoteError, remote_error
 from . import _check, _policies, _signature
 from ._actor_data import Feed, Maps
+from ._actor_indexes import Indexes
 from ._failures import Stalled
 from ._faults import Entry, Plan
 from ._payloads import Json, answer_of, arguments_of, request_for
@@ -482,6 +483,9 @@ class Scheduler:
             self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))
 
     # Actors
+
+    def indexes(self, name: str) -> Indexes:
+        return Indexes(self.functions, self.states, name)
 
     def commit(self, call: LocalCall, changes: Json) -> None:
         """Applies a method's changes to its actor."""

@@ -126,6 +126,8 @@ def _end_round(scheduler: Scheduler, call: LocalCall, ending: Ending, changes: J
         scheduler.fail(call, failure_of(ending.error))
     elif ending.state == "cancelled":
         scheduler.end(call, {"state": "cancelled", "error": {"type": "cancelled"}})
+    elif call.key and (violation := scheduler.indexes(call.key[0]).violation(call.key[1], changes)):
+        scheduler.fail(call, violation)
     else:
         if call.key:
             scheduler.commit(call, changes)

@@ -1,0 +1,46 @@
+"""Lookups of actors by their indexed attributes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+from ._durable import _scope
+from ._transport import _client, _encoding
+from .actors import Actor
+from .errors import Refused
+
+_MAX_PAGE = 1000
+
+
+def find_actors(
+    cls: type | str, attribute: str, value: Any = ..., *, start: Any = None, stop: Any = None, reverse: bool = False, limit: int | None = None
+) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yields up to `limit` pairs of an actor's ID and its state, in the order of an indexed attribute.
+
+        find_actors(Account, "status", "open")
+        find_actors(Account, "due", stop="2027-02", limit=20)
+
+    It selects one `value`, or the values from `start` up to but not including `stop`. `reverse` yields the greatest
+    first. A state is the committed JSON, without declared types. It can lack other attributes that have their default.
+    """
+    name = Actor(cls, "")._name
+    if (running := _scope.current.get()) is not None and running.durable:
+        raise Refused("a @durable function cannot search for actors; call find_actors() in a step")
+    if limit is not None and (type(limit) is not int or limit < 0):
+        raise ValueError(f"limit must be an integer that is not negative, or None, not {limit!r}")
+    bounds = {**({} if value is ... else {"equals": value}), **{side: bound for side, bound in (("start", start), ("stop", stop)) if bound is not None}}
+    where = {side: _encoding.encode(bound, "the value", edition=3) for side, bound in bounds.items()}
+    return _pages(_client.current(), {"class": name, "where": {"attribute": attribute, **where}, "state": True, "reverse": bool(reverse)}, limit)
+
+
+def _pages(network: _client.Network, request: dict[str, Any], limit: int | None) -> Iterator[tuple[str, dict[str, Any]]]:
+    rows = 100  # a small first page is often enough
+    while limit != 0:
+        page = network.ask("Actors/Find", {**request, "rows": min(limit or rows, _MAX_PAGE)})
+        for found in page.get("actors", ()):
+            yield found.get("actorId", ""), {request["where"]["attribute"]: json.loads(found["indexValue"]), **_encoding.decode(found["state"], network)}
+        if not page.get("nextPageToken"):
+            return
+        request["pageToken"], rows, limit = page["nextPageToken"], _MAX_PAGE, limit and limit - len(page.get("actors", ()))

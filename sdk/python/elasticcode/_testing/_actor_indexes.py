@@ -1,0 +1,68 @@
+"""The indexes of actors in testing.local. Each lookup scans the states, by the rules of messages/indexkey."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
+from typing import Any
+
+from ..errors import NotFound, Refused
+from ._payloads import Json
+from ._sockets import Method
+
+_MAX_SORTED = 256  # bytes by which strings sort
+
+
+def _key(value: Any) -> tuple[Any, ...] | None:
+    """Returns a key whose first two parts give a value's order, or None if the value has no entry."""
+    if isinstance(value, str):
+        data = value.encode("utf-8", "replace")
+        return 1, data[:_MAX_SORTED], data
+    return (0, Decimal(repr(value) if isinstance(value, float) else value)) if isinstance(value, (int, float)) else None
+
+
+class Indexes:
+    """The indexes of one class."""
+
+    def __init__(self, functions: Mapping[str, Any], states: Mapping[tuple[str, str], str], name: str) -> None:
+        cls = next((f.cls for socket, f in functions.items() if isinstance(f, Method) and socket.rpartition(".")[0] == name), None)
+        if cls is None:
+            raise NotFound(f"the actor class {name} is not among the functions of testing.local")
+        settings = vars(cls).get("__actor_settings__", {})
+        index, self._unique = ([*filter(None, settings.get(setting, "").split(","))] for setting in ("index", "unique"))
+        self._attributes, self._defaults = sorted({*index, *self._unique}), json.loads(settings.get("index_defaults", "{}"))
+        self._name, self._states = name, states
+
+    def _values(self, attribute: str) -> Iterator[tuple[str, Any]]:
+        for (name, actor), state in list(self._states.items()):
+            if name == self._name:
+                yield actor, json.loads(state).get(attribute, self._defaults.get(attribute))
+
+    def violation(self, actor: str, changes: Json) -> Json | None:
+        """Returns the failure of a method that takes another actor's unique value."""
+        for attribute in sorted(self._unique) if "state" in changes else ():
+            key = _key(changes["state"].get(attribute))
+            holders = [other for other, value in self._values(attribute) if _key(value) == key]
+            if key not in (None, _key(""), _key(self._defaults.get(attribute))) and holders and actor not in holders:
+                return {"type": "not_unique", "message": f"another actor already has this value of the unique attribute {attribute}"}
+        return None
+
+    def find(self, request: Mapping[str, Any]) -> Json:
+        """Returns the response of Actors/Find."""
+        attribute, bounds = request["where"]["attribute"], {}
+        if attribute not in self._attributes:
+            raise Refused(f'the attribute "{attribute}" has no index; the class\'s indexes are: {", ".join(self._attributes) or "none"}')
+        for side in request["where"].keys() - {"attribute"}:
+            if (bound := _key(json.loads(request["where"][side]))) is None:
+                raise Refused(f"cannot look up the value {request['where'][side]}: an index has only numbers, strings and booleans")
+            bounds[side] = bound
+        entries = sorted(((key, actor, value) for actor, value in self._values(attribute) if (key := _key(value))), reverse=request["reverse"])
+        entries = [entry for entry in entries if bounds.get("equals", entry[0]) == entry[0] and bounds.get("start", (0,))[:2] <= entry[0][:2] < bounds.get("stop", (2,))[:2]]
+        if "pageToken" in request:
+            last_value, last_actor = json.loads(request["pageToken"])
+            last = _key(last_value), last_actor
+            entries = [entry for entry in entries if (entry[:2] < last if request["reverse"] else entry[:2] > last)]  # type: ignore[operator]
+        page = entries[: request["rows"]]
+        actors = [{"actorId": actor, "indexValue": json.dumps(value), "state": self._states[self._name, actor]} for _, actor, value in page]
+        return {"actors": actors, "nextPageToken": json.dumps([page[-1][2], page[-1][1]]) if len(page) < len(entries) else ""}
