@@ -40,6 +40,12 @@ func (p *Process) Printed(*messages.PrintedQuery) *messages.PrintedAnswer {
 
 type loops struct{}
 
+// InProcess exists only on Unix systems.
+type InProcess struct{}
+
+// Shared returns no processes.
+func (*InProcess) Shared(string) []SharedProcess { return nil }
+
 // Shares says that nothing runs side by side here.
 func Shares(messages.Environment) bool { return false }
 

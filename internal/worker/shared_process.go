@@ -1,6 +1,10 @@
 package worker
 
-import "time"
+import (
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
 
 // SharedProcess describes a process of a pool that has Sharing.Processes.
 type SharedProcess struct {
@@ -10,6 +14,8 @@ type SharedProcess struct {
 	Running   int   // the calls that have started and not completed
 	Completed int64 // the calls that have completed
 	Computing bool  // it starts calls slowly or not at all, or has recently used over half a CPU
+
+	Stuck []*messages.StuckCall // only an InProcess has any
 
 	Used func() (memory int64, cpu time.Duration) // as in Process
 }

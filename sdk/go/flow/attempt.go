@@ -32,6 +32,7 @@ type attempt struct {
 	parent   *Durable    // of a step
 	written  *changes    // what a method has committed
 	tooEarly atomic.Bool // a method cannot run ahead
+	overdue  atomic.Bool // it has outlasted its cancellation, so its requests are refused
 	reply    chan []byte // runner.mu guards it
 
 	// sending is held while the function sends frames, or waits for a reply. Frames after the
@@ -127,7 +128,11 @@ func (a *attempt) open(h handle) (io.ReadCloser, error) { return a.openWith(a.ct
 
 // openWith reads the node's copy of an input blob, and downloads any other.
 func (a *attempt) openWith(ctx context.Context, h handle) (io.ReadCloser, error) {
-	if file, err := os.Open(filepath.Join(a.runner.hello.Blobs, path.Base(h.URL))); err == nil {
+	open, name := os.Open, filepath.Join(a.runner.hello.Blobs, path.Base(h.URL))
+	if link := a.runner.link; link != nil && link.OpenInput != nil {
+		open = link.OpenInput
+	}
+	if file, err := open(name); err == nil {
 		return file, nil
 	}
 	return a.runner.client.blobs(ctx, "").open(h)

@@ -91,3 +91,21 @@ func (*function) NewTestWorker(handlers []Handler, client *Client) (func(context
 		return r.serve()
 	}, err
 }
+
+// NewNodeWorker returns the main function of the worker that package flownode runs, and the value of
+// [Concurrency], or 0. That package finds it like [function.NewTestWorker].
+func (*function) NewNodeWorker(handlers []Handler, client *Client) (work wire.Worker, concurrency int, err error) {
+	functions, err := newApp(handlers)
+	for _, f := range functions {
+		for _, o := range f.options {
+			if o.name == "node_concurrency" {
+				concurrency, _ = o.value.(int)
+			}
+		}
+	}
+	return func(ctx context.Context, link *wire.Link) error {
+		r := newRunner(ctx, functions, link, client)
+		defer r.durables.evictAll()
+		return r.serve()
+	}, concurrency, err
+}

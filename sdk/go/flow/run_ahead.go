@@ -31,8 +31,11 @@ func (a *attempt) actorKey() actorKey { return actorKey{classOf(a.call.Function)
 func (a *attempt) ownTag() string { return a.call.ID + "/" + strconv.Itoa(a.call.Attempt) }
 
 // leaveTransaction returns an error if a method's predecessors may not have committed. The method is
-// then repeated after they have.
+// then repeated after they have. It also refuses the requests of an overdue attempt.
 func (a *attempt) leaveTransaction() error {
+	if a.overdue.Load() {
+		return errEnded
+	}
 	if a.context.After == "" {
 		return nil
 	}

@@ -141,6 +141,8 @@ func (r *runner) notify(f wire.Frame) {
 	case a == nil:
 	case f.Type == wire.FrameCancel:
 		a.cancel()
+	case f.Type == wire.FrameOverdue:
+		a.overdue.Store(true)
 	case a.reply != nil:
 		a.reply <- f.Body[8:]
 		a.reply = nil

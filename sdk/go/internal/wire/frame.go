@@ -16,6 +16,7 @@ const (
 	FrameCancel   = 3
 	FrameStays    = 4 // a call that is never recalled
 	FrameAppended = 5
+	FrameOverdue  = 6 // a cancelled call has outlasted its grace period
 	FramePage     = 20
 )
 

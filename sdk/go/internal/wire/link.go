@@ -25,6 +25,9 @@ const (
 type Link struct {
 	requests, responses, live, turn *os.File
 
+	// OpenInput opens an input blob by its hash. It is set only if the node is in this process.
+	OpenInput func(hash string) (*os.File, error)
+
 	in      *bufio.Reader
 	marks   *[2]atomic.Uint64 // the calls that the node has recalled, and those that the worker has reached
 	reports uint64            // the version of the progress area
@@ -83,7 +86,7 @@ func (l *Link) Reach(seq uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.marks == nil {
-		return false
+		return l.OpenInput != nil // a node in this process recalls nothing
 	}
 	l.marks[1].Store(seq + 1)
 	return l.marks[0].Load() <= seq

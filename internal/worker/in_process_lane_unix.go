@@ -1,0 +1,261 @@
+//go:build unix
+
+package worker
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// An InProcessLane is a worker of an InProcess. It runs one call at a time.
+type InProcessLane struct {
+	of     *InProcess
+	events func(...Event)
+
+	// of.mu guards the remaining fields.
+	queue  []Work    // calls without a response
+	since  time.Time // when the first call began to wait, or was sent
+	sent   bool      // the runner has that call
+	begun  bool
+	lends  bool // that call is waiting for another
+	stuck  bool // that call has outlasted its grace period
+	seq    uint64
+	said   callOutput
+	fence  *time.Timer
+	reason string    // why the lane was stopped, or ""
+	stopAt time.Time // when it was stopped
+	ended  bool      // Exited was emitted
+}
+
+func (l *InProcessLane) emit(e Event) {
+	if l.ended {
+		return
+	}
+	p := l.of
+	if p.untold = append(p.untold, laneEvent{l, e}); !p.delivering {
+		p.delivering = true
+		go p.deliver()
+	}
+}
+
+// Send queues calls on the lane, in order.
+func (l *InProcessLane) Send(works ...Work) error {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	if l.reason != "" {
+		return refused(works, messages.Unavailable, "the worker has exited")
+	}
+	idle := len(l.queue) == 0
+	if l.queue = append(l.queue, works...); idle {
+		l.advance()
+	}
+	l.of.changed()
+	return nil
+}
+
+// advance lets the next call wait for its start, or ends a stopped lane.
+func (l *InProcessLane) advance() {
+	if l.reason != "" {
+		l.end()
+	} else if len(l.queue) > 0 {
+		l.since, l.of.waiting = time.Now(), append(l.of.waiting, l)
+	}
+}
+
+// run sends the first call to the runner.
+func (l *InProcessLane) run() {
+	p, w := l.of, &l.queue[0]
+	l.seq = p.pipe.nextSeq()
+	if err := p.pipe.Send(*w); err != nil {
+		if !p.closed {
+			l.done(&Done{Call: w.Call, Attempt: w.Attempt, Outcome: messages.Outcome_BAD_RESULT, Failure: &messages.Failure{Type: "too_large", Message: err.Error()}})
+		}
+		return
+	}
+	l.sent, l.since, l.said, p.runs[w.Call] = true, time.Now(), callOutput{}, l
+	if runsAlone(w) {
+		p.alone = l
+	}
+}
+
+func (l *InProcessLane) begins(e Begun) {
+	l.begun = true
+	if l.emit(e); l.reason != "" {
+		l.of.pipe.abort(l.seq)
+	}
+}
+
+func (l *InProcessLane) setLends(lends bool, e Event) {
+	if l.stuck || l.lends == lends {
+		return
+	}
+	if l.lends = lends; lends {
+		l.of.lending++
+	} else {
+		l.of.lending--
+	}
+	l.emit(e)
+}
+
+// returned handles the runner's response.
+func (l *InProcessLane) returned(e *Done) {
+	p := l.of
+	delete(p.runs, e.Call)
+	if l.stuck {
+		p.stuck--
+		refuse(e)
+	} else if l.lends {
+		p.lending--
+	}
+	if p.alone == l {
+		p.alone = nil
+	}
+	l.sent, l.begun, l.lends, l.stuck = false, false, false, false
+	p.completed++
+	e.Process, e.Number = l.PID(), p.completed
+	l.done(e)
+}
+
+func (l *InProcessLane) done(e *Done) {
+	l.queue = slices.Delete(l.queue, 0, 1)
+	l.emit(e)
+	l.advance()
+}
+
+// Recall takes back the last calls, which have not started, and returns their number.
+func (l *InProcessLane) Recall() int {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	return l.recall()
+}
+
+func (l *InProcessLane) recall() (works int) {
+	kept := 0
+	if l.sent {
+		kept = 1
+	} else if len(l.queue) > 0 {
+		l.of.waiting = deleteLane(l.of.waiting, l)
+	}
+	works = len(l.queue) - kept
+	l.queue = slices.Delete(l.queue, kept, len(l.queue))
+	return works
+}
+
+func deleteLane(all []*InProcessLane, l *InProcessLane) []*InProcessLane {
+	return slices.DeleteFunc(all, func(other *InProcessLane) bool { return other == l })
+}
+
+// Terminate cancels the running call, and stops the lane. Exited follows when the handler has
+// returned. If that takes longer than the grace period, the call is stuck, and commits nothing more.
+func (l *InProcessLane) Terminate(grace time.Duration) {
+	l.stop("was stopped", cmp.Or(grace, patience))
+}
+
+// Kill is like Terminate, with the default grace period.
+func (l *InProcessLane) Kill() { l.stop("was killed", patience) }
+
+// Fence kills the lane at a deadline. The zero time removes the deadline.
+func (l *InProcessLane) Fence(deadline time.Time) {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	if l.fence != nil {
+		l.fence.Stop()
+	}
+	if !deadline.IsZero() {
+		l.fence = time.AfterFunc(time.Until(deadline), l.Kill)
+	}
+}
+
+func (l *InProcessLane) stop(reason string, grace time.Duration) {
+	p := l.of
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l.reason == "" {
+		l.reason, l.stopAt = reason, time.Now()
+	}
+	if l.recall(); !l.sent {
+		p.unready = deleteLane(p.unready, l)
+		l.end()
+		return
+	}
+	p.pipe.abort(l.seq)
+	time.AfterFunc(grace, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if l.markStuck() && 2*p.stuck >= p.config.Concurrency {
+			p.config.Fail(stuckError(p.stuckCalls()))
+		}
+		p.changed()
+	})
+}
+
+// markStuck reports whether the lane has a running call that was not stuck before.
+func (l *InProcessLane) markStuck() bool {
+	if !l.sent || l.stuck {
+		return false
+	}
+	p := l.of
+	if l.lends {
+		p.lending--
+	}
+	if p.alone == l {
+		p.alone = nil
+	}
+	l.stuck, l.lends = true, false
+	p.stuck++
+	p.pipe.notify(seqFrame(frameOverdue, l.seq))
+	return true
+}
+
+func (l *InProcessLane) describe() *messages.StuckCall {
+	return &messages.StuckCall{Id: l.queue[0].Call.String(), Socket: l.queue[0].Socket, Since: l.stopAt.UnixMicro()}
+}
+
+// end emits Exited, unless it has done so.
+func (l *InProcessLane) end() {
+	e := Exited{Reason: l.reason, Loaded: l.of.manifest != ""}
+	if l.sent {
+		e.Log = l.said.log(messages.MaxLog)
+	}
+	l.emit(e)
+	l.ended = true
+}
+
+// Resume does nothing, because a call continues without waiting for a CPU.
+func (*InProcessLane) Resume() {}
+
+// Appended notifies the running attempt that its Append is committed.
+func (l *InProcessLane) Appended(call messages.CallID, attempt uint32) {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	if l.isRunning(call, attempt) {
+		l.of.pipe.notify(seqFrame(frameAppended, l.seq))
+	}
+}
+
+func (l *InProcessLane) isRunning(call messages.CallID, attempt uint32) bool {
+	return l.begun && l.queue[0].Call == call && l.queue[0].Attempt == attempt
+}
+
+// Printed returns what the running attempt has logged so far.
+func (l *InProcessLane) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
+	l.of.mu.Lock()
+	defer l.of.mu.Unlock()
+	if l.isRunning(messages.CallIDFrom(q.GetCall()), q.GetAfter().GetAttempt()) {
+		return l.said.since(q.GetAfter())
+	}
+	return &messages.PrintedAnswer{}
+}
+
+// PID returns the ID of the node's process.
+func (*InProcessLane) PID() int { return os.Getpid() }
+
+// Dir returns "", because the lane has no directory.
+func (*InProcessLane) Dir() string { return "" }
+
+// Used returns zeros, because stopping the lane would free nothing.
+func (*InProcessLane) Used() (memory int64, cpu time.Duration) { return 0, 0 }
