@@ -30,6 +30,8 @@ type KnownNode struct {
 	HasZones bool
 	// HasResources is set if the model stores the named resources of nodes.
 	HasResources bool
+	// HasEmbedded is set if the model stores the code of embedded servers.
+	HasEmbedded bool
 	// DownSince is when the node went down. It is meaningless if the node is up.
 	DownSince time.Time
 	// LostAfter is the longest silence that a call on the node may be configured to survive.
@@ -327,6 +329,7 @@ func nodeChanges(network string, members []gossip.Member, known []KnownNode, uns
 		k, ok := has[m.Info.GetId()]
 		if m.Alive && m.NetworkID == network && m.Info.GetBoot() >= k.Info.GetBoot() && (!ok || !k.Up || differ(m.Info, k.Info) ||
 			k.HasRoles && m.Info.GetRole() != k.Info.GetRole() || k.HasZones && m.Info.GetZone() != k.Info.GetZone() ||
+			k.HasEmbedded && m.Info.GetEmbedded().GetVersion() != k.Info.GetEmbedded().GetVersion() ||
 			k.HasResources && !maps.Equal(m.Info.GetResources(), k.Info.GetResources()) ||
 			k.Isolated && m.Info.GetIsolation() != k.Info.GetIsolation() || k.Labelled && !slices.Equal(m.Info.GetLabels(), k.Info.GetLabels())) {
 			changes = append(changes, &messages.NodeUp{Node: m.Info})

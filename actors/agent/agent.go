@@ -38,6 +38,8 @@ type AgentConfig struct {
 	Grace     time.Duration        // for the running calls when the node stops; 0: 5 s
 	// AwaitCalls replaces Grace. The node then waits for its running calls, until Interrupt is called.
 	AwaitCalls bool
+	// InProcess is set if calls run in the node's own process.
+	InProcess bool
 	// OnLoad is called when an external node starts to load its app. The function that it returns
 	// receives the result. It may be nil.
 	OnLoad func() (ended func(error))
@@ -92,7 +94,7 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	pinned := newPinnedPool(&unitPool{workers: config.Workers, offered: config.Resources}, config.Memory)
 	a := &Agent{
 		crew: crew{system: s, cpus: newNodeScheduler(s, cpus), proposer: config.Proposer, workers: pinned, code: config.Environments, pool: pool, name: config.Name, chance: config.Chance,
-			pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
+			inProcess: config.InProcess, pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, config.Resolver, pool)},
 		config: config, gone: make(chan struct{}),
 	}

@@ -72,6 +72,7 @@ type crew struct {
 	blobs      Blobs
 	arguments  *semaphore.Weighted // bytes of large values on their way to workers
 
+	inProcess    bool          // as in AgentConfig
 	fetchTimeout time.Duration // replaces fetchLimit in readValues, if it is longer
 }
 

@@ -20,6 +20,7 @@ type SharedProcess struct {
 	Running     int   // calls
 	Completed   int64 // calls
 	Computing   bool  // it starts no call now
+	Stuck       []*messages.StuckCall
 	Used        func() (memory int64, cpu time.Duration)
 }
 
@@ -167,7 +168,7 @@ func (a *agent) wideRows() (rows []*messages.SlotInfo) {
 			memory, cpu := p.Used()
 			s := row(n, p.Running)
 			s.Process, s.Memory, s.Cputime, s.Calls = int32(p.PID), memory, cpu.Milliseconds(), p.Completed
-			if p.Computing {
+			if s.StuckCalls = p.Stuck; p.Computing {
 				s.Cpus = wholeCPU
 			}
 		}

@@ -66,7 +66,7 @@ func run(args []string) int {
 	}
 	o.config.Announce = notifying(cmp.Or[io.Writer](o.config.Announce, os.Stdout))
 	collectLess()
-	o.config.OwnsProcess = true
+	o.config.OwnsProcess, o.config.Profiles = true, profiles()
 	if o.config.Pprof == "" {
 		runtime.MemProfileRate = 0 // nobody could read the samples
 	}

@@ -100,6 +100,9 @@ type Node struct {
 	plan     *repair.Plan // nil unless this server is replacing a damaged one
 	stuck    bool         // a part did not close, and may still write to the data directory
 
+	agentStopped sync.Once
+	draining     atomic.Bool // the agent is stopping, or has stopped
+
 	workerService *workerservice.Service // set before the API serves
 
 	disk        controller.DiskCondition
@@ -192,6 +195,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 	go func() { served <- n.api.Serve(serving, listener, n.log) }()
 	n.self.Printf("API on %s, peers on %s, gossip on %s, data in %s",
 		n.url(), n.info.GetPeerAddress(), n.info.GetGossipAddress(), n.place.Path)
+	n.openLibrary()
 
 	if err := n.enterNetwork(); err == nil {
 		n.live()
@@ -344,14 +348,12 @@ func (n *Node) openWork(c *shutdown.Closers) (err error) {
 		Memory: host.OfferedMemory(n.config), Resources: n.config.Resources, Fsync: n.store.AppendTime,
 		Proposer: n.router, Values: n.router, Partitions: n.router, Trees: n.api, Resolver: n.api,
 		Blobs:        agent.Blobs{Store: n.blobs.Store, Fetch: n.blobs.Fetch, Allow: n.api.AllowBlobs},
-		Environments: n.code.Source, Workers: n.code.Workers, Leader: n.keepAliveAddress})
+		Environments: n.code.Source, Workers: n.code.Workers, Leader: n.keepAliveAddress, OnLoad: n.onLoad, InProcess: n.config.External.GetInProcess()})
 	if err != nil {
 		return err
 	}
 	c.Add("agent", func(ctx context.Context) error {
-		n.sayGrace()
-		n.code.Workers.AnnounceShutdown(time.Now().Add(n.config.Grace))
-		n.agent.Stop(ctx)
+		n.stopAgent(ctx)
 		return nil
 	})
 	n.peers.OnConnect(func(node messages.NodeID) {
@@ -393,6 +395,9 @@ func describe(n *Node) *messages.NodeInfo {
 	info.Resources = n.config.Resources
 	if info.Role = n.config.Role; info.Role == messages.RoleServer {
 		info.Cpus = 0
+	}
+	if n.config.IsEmbedded() {
+		info.Role, info.Embedded = messages.RoleServer, n.config.External
 	}
 	host.Measure(n.config, info, n.boundary.Disk)
 	return info

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"net/http/pprof"
 	"time"
 
 	"github.com/elasticcode/flow/internal/node/shutdown"
@@ -21,12 +20,7 @@ func (n *Node) profiles(c *shutdown.Closers) error {
 	if err != nil {
 		return err
 	}
-	mux := http.NewServeMux()
-	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
-	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	server := &http.Server{Handler: n.api.Guard().ForAdmins(mux), ConnContext: n.api.Guard().Within, ReadHeaderTimeout: 10 * time.Second}
+	server := &http.Server{Handler: n.api.Guard().ForAdmins(n.config.Profiles), ConnContext: n.api.Guard().Within, ReadHeaderTimeout: 10 * time.Second}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	c.Add("profiles", func(context.Context) error {

@@ -57,6 +57,7 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 	})
 	if err == nil {
 		s.explainCPU(bounded, id, why)
+		s.explainStuck(bounded, id, why)
 		s.explainLimit(bounded, why)
 		s.Blobs.Explain(bounded, id, why)
 	}

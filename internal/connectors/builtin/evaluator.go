@@ -62,7 +62,8 @@ type Expressions struct {
 	running chan struct{}
 }
 
-// NewExpressions returns an Expressions. command is the program and arguments that lead to Main.
+// NewExpressions returns an Expressions. command is the program and arguments that lead to Main. If it
+// is nil, there are no previews.
 func NewExpressions(command []string) *Expressions {
 	return &Expressions{expr.New(), append(slices.Clone(command), previewArg), make(chan struct{}, maxPreviews)}
 }
@@ -73,6 +74,10 @@ func (x *Expressions) Uses(key, text string) ([]tree.Use, error) { return x.engi
 // Preview evaluates a program in a new process, so that no expression can stall the node or exhaust
 // its memory. If an expression fails, the error is a *tree.ExpressionError.
 func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) (result []byte, warnings []string, err error) {
+	if len(x.command) == 1 {
+		return nil, nil, messages.Errorf(messages.Invalid, "preview expression", "", "an embedded server cannot start the process that evaluates expressions").
+			WithHint("test the expression in a workflow, which needs a worker node")
+	}
 	request, err := json.Marshal(previewRequest{p, variables, run})
 	if err != nil {
 		return nil, nil, err

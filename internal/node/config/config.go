@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -82,6 +83,9 @@ type Config struct {
 	Announce     io.Writer // where the one line goes that says where it listens; default: stdout
 	Watchdog     []string  // command that guards a worker; default: this executable, "watchdog"
 
+	// Profiles serves Go's profiles at Pprof. Only flow-node imports net/http/pprof, which changes http.DefaultServeMux.
+	Profiles http.Handler
+
 	// Resources has the number of units that the node offers of each named resource, such as gpu.
 	Resources map[string]uint32
 
@@ -90,11 +94,13 @@ type Config struct {
 	// TestRelay is the Unix socket of a test process that runs the functions of Go apps. It needs TestClock.
 	TestRelay string
 
-	// External is the code that an external node announces. Such a node has the role worker. If its Grace
-	// is 0, it waits for running calls without a limit.
+	// External is the code that an external node announces. If its Grace is 0, it waits for running
+	// calls without a limit. A node without the role worker is then an embedded server.
 	External *messages.ExternalCode
 	// Installed is the app that External describes. It is nil in the simulator.
 	Installed *Installation
+	// Library is set if the node is a part of the program whose handlers it runs.
+	Library *Library
 	// Interrupt is closed to end a stopping worker node's wait for its calls. It may be nil.
 	Interrupt <-chan struct{}
 

@@ -92,5 +92,8 @@ func disk(dir string) (free, total uint64) {
 
 // expressions returns what the API needs for the expressions of workflows.
 func expressions(c config.Config) *builtin.Expressions {
+	if c.Library != nil {
+		return builtin.NewExpressions(nil)
+	}
 	return builtin.NewExpressions(c.Subcommand(worker.BuiltinCommand))
 }

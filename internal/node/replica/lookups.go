@@ -43,6 +43,10 @@ func (m *Model) KnownNodes() ([]cluster.KnownNode, error) {
 				Role: node.GetRole(), Zone: node.GetZone(), Resources: node.GetResources(), Isolation: node.GetIsolation(), Labels: node.GetLabels(),
 				Id: o.GetId(), Name: o.GetName(), Boot: node.GetBoot(), Cpus: node.GetCpus(), ApiAddress: node.GetApiAddress(),
 				PeerAddress: node.GetPeerAddress(), GossipAddress: node.GetGossipAddress(), Hostname: node.GetHostname(), Version: node.GetVersion(), FeatureLevel: node.GetFeatureLevel(), Trouble: trouble}})
+			k := &known[len(known)-1]
+			if k.HasEmbedded = level >= messages.LevelEmbeddedServers; node.External != nil && !o.IsWorkerNode() {
+				k.Info.Role, k.Info.Embedded = messages.RoleServer, node.External // as an embedded server announces them
+			}
 		}
 		return known
 	})

@@ -23,7 +23,10 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	if err != nil {
 		return Runtime{}, err
 	}
-	if c.Installed != nil {
+	if c.Library != nil && c.IsWorker() {
+		return openInProcess(c, nil, logger), nil
+	}
+	if c.Library == nil && c.Installed != nil {
 		return openInstalled(c, p, groups, logger)
 	}
 	users, inherits := usersFor(c, p, isolation), variableFilter(c, p, trusts)
@@ -36,6 +39,9 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	repositories, err := code.New(code.Config{Dir: filepath.Join(p.Path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.ReadRepository, CodeStore: codeStores(inputs), BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
 	if err != nil {
 		return Runtime{}, err
+	}
+	if c.Library != nil {
+		return openInProcess(c, repositories, logger), nil
 	}
 	space := spaceFor(c, p, isolation)
 	if space != nil {

@@ -48,6 +48,8 @@ type Workers struct {
 	templates *worker.Launcher
 	// ownProgram is set on an external node with a Go program.
 	ownProgram bool
+	// inProcess is set if the node is a library.
+	inProcess *worker.InProcess
 	// named has the node's variables that --worker-env lists by their full names, as VARIABLE=VALUE.
 	named []string
 
@@ -56,10 +58,14 @@ type Workers struct {
 
 // Shared implements agent.SharingWorkers.
 func (w Workers) Shared(processor string) (all []agent.SharedProcess) {
+	var processes []worker.SharedProcess
 	if w.templates != nil {
-		for _, p := range w.templates.Shared(processor) {
-			all = append(all, agent.SharedProcess(p))
-		}
+		processes = w.templates.Shared(processor)
+	} else if w.inProcess != nil {
+		processes = w.inProcess.Shared(processor)
+	}
+	for _, p := range processes {
+		all = append(all, agent.SharedProcess(p))
 	}
 	return all
 }
@@ -67,7 +73,7 @@ func (w Workers) Shared(processor string) (all []agent.SharedProcess) {
 // equip gives a worker that is about to start its secrets and its token. end takes the token back.
 func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
 	w.addNamed(env)
-	if w.Variables == nil {
+	if w.Variables == nil || w.inProcess != nil { // handlers in this process have its variables
 		return func() {}, nil
 	}
 	if env.Variables, err = w.Variables(ctx, env.Secrets); err != nil {

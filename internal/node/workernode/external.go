@@ -134,3 +134,17 @@ func (w *workerNode) drainContext(ctx context.Context) (limited context.Context,
 	}
 	return limited, cancel
 }
+
+// openLibrary passes a handle to the program that contains the node, if there is one.
+func (w *workerNode) openLibrary() {
+	if w.config.Library == nil {
+		return
+	}
+	version := func() (*messages.ExternalCode, *messages.ExternalStatus) {
+		if v := w.view.Load(); w.isUp(v) {
+			return v.Node.GetNode().GetExternal(), v.External
+		}
+		return nil, nil
+	}
+	w.config.Library.Opened(config.Handle{API: w.place.API, Token: w.code.Workers.Token, Version: version, Ready: func() bool { return w.notReady() == "" }})
+}

@@ -171,6 +171,7 @@ func (w *workerNode) open(ctx context.Context, c *shutdown.Closers, level uint32
 	}
 	w.serveAPI(c, listener)
 	w.place.Used = true
+	w.openLibrary()
 	peers := "peers on " + peerAddress
 	if w.config.JoinsByURL() {
 		peers = "tunnels to " + strings.Join(w.config.Join, " or ")
@@ -219,7 +220,8 @@ func (w *workerNode) openWork(c *shutdown.Closers) (err error) {
 	w.agent, err = agent.NewAgent(w.system, agent.AgentConfig{FetchTimeout: fetchTimeout, Boot: w.info.Boot, CPUs: w.config.CPUs, Grace: w.config.Grace, Name: w.name, Hostname: w.info.Hostname,
 		Memory: host.OfferedMemory(w.config), Resources: w.config.Resources, Proposer: remote, Values: remote, Partitions: w.router,
 		Blobs:        agent.Blobs{Store: w.blobs.Store, Fetch: remote.fetchBlobs, Allow: remote.allowBlobs},
-		Environments: w.code.Source, Workers: w.code.Workers, Leader: actorlink.AnyLeader, AwaitCalls: w.config.Grace == 0, OnLoad: w.onLoad})
+		Environments: w.code.Source, Workers: w.code.Workers, Leader: actorlink.AnyLeader, AwaitCalls: w.config.Grace == 0, OnLoad: w.onLoad,
+		InProcess: w.config.External.GetInProcess()})
 	return err
 }
 

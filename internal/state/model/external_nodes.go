@@ -43,7 +43,8 @@ func (c *change) externalCode(op string, info *messages.NodeInfo, known *message
 		}
 		id = o.Id
 	}
-	return &messages.ExternalCode{Processor: id, Version: e.Version, App: e.App, Module: e.Module, AppOptions: e.AppOptions, PinnedOnly: e.PinnedOnly}, nil
+	return &messages.ExternalCode{Processor: id, Version: e.Version, App: e.App, Module: e.Module, AppOptions: e.AppOptions, PinnedOnly: e.PinnedOnly,
+		InProcess: e.InProcess && FeatureLevel(c) >= messages.LevelEmbeddedServers}, nil
 }
 
 func isAppKind(kind string) bool {
@@ -56,6 +57,9 @@ func isAppKind(kind string) bool {
 
 // withExternalCode returns an announcement with the result of externalCode, which must have accepted it.
 func (c *change) withExternalCode(op string, info *messages.NodeInfo, known *messages.Object) *messages.NodeInfo {
+	if isEmbedded(c, info) {
+		return c.withEmbeddedCode(op, info, known)
+	}
 	stored := proto.CloneOf(info)
 	stored.External, _ = c.externalCode(op, info, known)
 	return stored

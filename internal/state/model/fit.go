@@ -36,7 +36,7 @@ func (f fitter) host(node *messages.Object) placement.Host {
 	if f.schedulers != nil {
 		h.Scheduler, h.Memory = n.Scheduler, n.Memsize
 	}
-	h.Resources = n.Resources
+	h.Resources, h.InProcess = n.Resources, n.External.GetInProcess()
 	if n.Role == messages.RoleServer {
 		h.Scheduler = "" // no processor fits
 	}
@@ -61,6 +61,7 @@ func (f fitter) want(o *messages.Object) placement.Want {
 	if p.RunsExternally() {
 		w.Scheduler = versionPool(o.Id, servingCode(p).Commit)
 	}
+	w.OwnProcess = needsOwnProcess(p)
 	w.Resources = resourcesOf(f.view, o)
 	if p.Prefer != "" {
 		w.Prefer = named(f.view, messages.Kind_KIND_NODE, p.Prefer).GetId()

@@ -30,7 +30,7 @@ func (c *change) chooseVersion(o *messages.Object) (waits bool) {
 	if run := o.GetProcessor().CanaryRun; s.canary() != nil && run.State == messages.CanaryRejected {
 		s.canary().Rejection = run.Reason
 	}
-	abandoned := s.VacantSince != 0 && c.now-s.VacantSince >= messages.VersionTimeout.Microseconds()
+	abandoned := s.VacantSince != 0 && (c.now-s.VacantSince >= messages.VersionTimeout.Microseconds() || isOnlyNode(c))
 	for next := s.successor(abandoned); next != nil; next = s.successor(abandoned) {
 		if next.Conflict = reasonOf(c.takeOver(s, next)); next.Conflict == "" {
 			break

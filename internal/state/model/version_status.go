@@ -70,7 +70,7 @@ func ExternalStatus(view kv.View, node *messages.Object) *messages.ExternalStatu
 	}
 	o := load(view, messages.Kind_KIND_PROCESSOR, e.Processor)
 	switch {
-	case o == nil || o.Status == Deleting:
+	case o == nil && e.Processor != "" || o.GetStatus() == Deleting:
 		return &messages.ExternalStatus{Refused: true, Message: "the node's processor was deleted"}
 	case e.Refusal != "":
 		return &messages.ExternalStatus{Refused: true, Message: "version " + e.Version + " was refused: " + e.Refusal}
@@ -81,6 +81,8 @@ func ExternalStatus(view kv.View, node *messages.Object) *messages.ExternalStatu
 		return &messages.ExternalStatus{Message: fmt.Sprintf("%s is waiting, because all %d versions are in use; stop the nodes of an old version", subject, len(s.Versions))}
 	case e.Revision == 0 || node.Status != Up:
 		return &messages.ExternalStatus{Message: "loading " + subject}
+	case isInProcessMisfit(node, o):
+		return &messages.ExternalStatus{Message: "this node does not fit processor " + o.Name + ": " + inProcessProblem}
 	case node.Enabled && !newFitter(view).canServe(node, o):
 		return &messages.ExternalStatus{Message: "this node does not meet the --needs, --memory, --resource or --hostname of processor " + o.Name}
 	case e.PinnedOnly:
@@ -105,6 +107,8 @@ func whyNoExternalNode(view kv.View, o *messages.Object) string {
 	switch s := readVersions(view, o).countNodes(view); {
 	case s.ready[s.current()] > 0:
 		return ""
+	case hasInProcessMisfit(view, o):
+		return inProcessProblem
 	case len(s.nodes) == 0:
 		return "no external node is running; start one with: flow-node worker"
 	case s.current() == "":

@@ -9,6 +9,7 @@ type Misfit int
 const (
 	OtherNode Misfit = iota // the want is pinned to another node
 	OtherScheduler
+	SharedProcess
 	NotApart
 	NoLabel
 	LittleMemory
@@ -23,6 +24,8 @@ func (w Want) Misfit(h Host) Misfit {
 		return OtherNode
 	case w.Scheduler != h.Scheduler:
 		return OtherScheduler
+	case w.OwnProcess && h.InProcess:
+		return SharedProcess
 	case w.Apart && !h.Apart:
 		return NotApart
 	case !HasAll(h.Labels, w.Needs):

@@ -22,6 +22,7 @@ type Host struct {
 	Memory    int64  // bytes; 0: not known
 
 	Resources map[string]uint32 // units that it offers
+	InProcess bool              // it runs calls in its own process
 }
 
 // Want is what a processor asks for. Wants are given in the order in which the
@@ -43,7 +44,8 @@ type Want struct {
 	Stays     bool     // its slots are not moved to even out the hosts
 	Avoid     []string // ids of the nodes that get only the slots that fit nowhere else
 
-	Resources map[string]float64 // units that a slot takes
+	Resources  map[string]float64 // units that a slot takes
+	OwnProcess bool               // each call needs a process
 }
 
 // HasAll says whether all labels are there that are needed.

@@ -117,16 +117,25 @@ func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason 
 	quarantine(ctx, k, rec, note)
 }
 
-// ChargeLost charges a call with the loss of its session.
-func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+// ChargeLost charges a call with the loss of its session. inProcess is set if it ran in the node's process.
+func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string, inProcess bool) {
 	rec.Lost++
-	note := storedtext.SessionEnded.At(ctx.Partition.Level, rec.Lost, messages.MaxLost, reason)
-	if rec.Lost < messages.MaxLost {
-		ctx.RecordRetry(k, rec.Call)
-		requeue(ctx, k, rec, call.Lost, note)
+	limit := uint32(messages.MaxLost)
+	if inProcess {
+		limit = max(messages.MaxLostInProcess, rec.Lost)
+	}
+	note := storedtext.SessionEnded.At(ctx.Partition.Level, rec.Lost, limit, reason)
+	if rec.Lost >= limit {
+		quarantine(ctx, k, rec, note)
 		return
 	}
-	quarantine(ctx, k, rec, note)
+	ctx.RecordRetry(k, rec.Call)
+	if inProcess && rec.Lost >= messages.LostBeforeAlone {
+		rec.Note(ctx.Now, call.Lost, note)
+		retryAfter(ctx, k, rec, lostDelay(ctx, rec))
+		return
+	}
+	requeue(ctx, k, rec, call.Lost, note)
 }
 
 // quarantine fails a call that has crashed too many workers or lost too many sessions.

@@ -77,7 +77,7 @@ func expired(l *slot.Slot, judged []*messages.ExpiredSlot, silence int64) bool {
 func expireLeases(ctx *apply.Context, l *slot.Slot, judged []*messages.ExpiredSlot, reason string) (some bool) {
 	for _, s := range judged {
 		if i := l.Find(messages.CallIDFrom(s.Call), s.Attempt); i >= 0 {
-			endLost(ctx, l.Remove(i), reason)
+			endLost(ctx, l, l.Remove(i), reason)
 			some = true
 		}
 	}

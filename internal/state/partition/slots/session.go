@@ -32,6 +32,7 @@ func Grant(ctx *apply.Context, g *messages.Grant) (*messages.Reply, *messages.Er
 	l := bindSlot(ctx, g)
 	l.Node, l.Commit, l.Window, l.Spare = g.Node, g.Commit, g.Window, g.Spare
 	l.LostAfter, l.Kind = max(g.LostAfter, 0), g.Kind
+	l.InProcess = g.InProcess && ctx.Partition.Level >= messages.LevelEmbeddedServers
 	ctx.UpdateCredit(l)
 	return &messages.Reply{}, nil
 }
@@ -210,7 +211,7 @@ func dropSlot(ctx *apply.Context, l *slot.Slot, reason string) {
 		switch {
 		case i == 1 && l.IsWide() && plant.On(plant.SecondLeaseForgotten):
 		case i < len(l.Running()):
-			endLost(ctx, lease, reason)
+			endLost(ctx, l, lease, reason)
 		default:
 			calls.ReturnLease(ctx, lease, false, storedtext.SlotSessionEnded.At(ctx.Partition.Level))
 		}
@@ -218,6 +219,6 @@ func dropSlot(ctx *apply.Context, l *slot.Slot, reason string) {
 }
 
 // endLost ends the lease of a call that was running on a lost node.
-func endLost(ctx *apply.Context, lease slot.Lease, reason string) {
-	calls.EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { calls.ChargeLost(ctx, k, rec, reason) })
+func endLost(ctx *apply.Context, l *slot.Slot, lease slot.Lease, reason string) {
+	calls.EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { calls.ChargeLost(ctx, k, rec, reason, l.InProcess) })
 }

@@ -26,6 +26,9 @@ const spareBit = 1 << 16
 // fencedBit is set in a stored window that is followed by LostAfter.
 const fencedBit = 1 << 17
 
+// inProcessBit is set in the stored window of a slot whose calls run in the node's process.
+const inProcessBit = 1 << 19
+
 // beatBit is set in the stored window of a beat slot.
 const beatBit = 1 << 20
 
@@ -49,6 +52,7 @@ type Slot struct {
 	Window    uint32 // calls it may hold; fewer than it holds: no new ones
 	Spare     bool   // it takes a call only when no other slot of its processor is free
 	Beat      bool   // it takes only the ticks of Celery's periodic tasks
+	InProcess bool   // its calls run in the node's process, and can end it
 	LostAfter int64  // milliseconds of silence after which its attempts are dead, or 0 if it is not fenced
 	Kind      messages.SlotKind
 	// Leases are in the order in which they were given. The first one that is
@@ -154,6 +158,9 @@ func (s *Slot) Save(tx kv.Tx) {
 	if s.Beat {
 		window |= beatBit
 	}
+	if s.InProcess {
+		window |= inProcessBit
+	}
 	if s.LostAfter > 0 {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, window|fencedBit), uint64(s.LostAfter))
 	} else {
@@ -177,7 +184,8 @@ func decode(n Name, value []byte) *Slot {
 	s := &Slot{Name: n, Processor: r.Text(), Index: uint16(r.Uint()), Node: r.Text(), Commit: r.Text()}
 	window := r.Uint()
 	s.Kind = messages.SlotKind(window >> kindShift)
-	window &= 1<<kindShift - 1
+	s.InProcess = window&inProcessBit != 0
+	window &= (1<<kindShift - 1) &^ inProcessBit
 	s.Window, s.Spare, s.Beat = uint32(window&^(spareBit|fencedBit|beatBit)), window&spareBit != 0, window&beatBit != 0
 	if window&fencedBit != 0 {
 		s.LostAfter = int64(r.Uint())

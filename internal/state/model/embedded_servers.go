@@ -1,0 +1,56 @@
+package model
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// An embedded server brings the code of one processor, as an external node does. It announces the role
+// server, so that it gets no calls below LevelEmbeddedServers.
+
+func isEmbedded(view kv.View, info *messages.NodeInfo) bool {
+	return info.Embedded != nil && info.Role == messages.RoleServer && FeatureLevel(view) >= messages.LevelEmbeddedServers
+}
+
+// withEmbeddedCode returns an embedded server's announcement as the model stores it. A server whose code
+// is refused still joins, because its replicas may be needed.
+func (c *change) withEmbeddedCode(op string, info *messages.NodeInfo, known *messages.Object) *messages.NodeInfo {
+	stored := proto.CloneOf(info)
+	stored.Role, stored.External = messages.RoleWorker, info.Embedded
+	if _, refusal := c.dryRun().externalCode(op, stored, known); refusal != nil {
+		stored.External = &messages.ExternalCode{Version: info.Embedded.Version, InProcess: true, Refusal: reasonOf(refusal)}
+	} else {
+		stored.External, _ = c.externalCode(op, stored, known)
+	}
+	stored.Role = ""
+	return stored
+}
+
+// needsOwnProcess reports whether a processor has settings that only a process for each call can enforce.
+func needsOwnProcess(p *messages.Processor) bool {
+	return p.Memory > 0 || p.Cputime > 0 || p.LostAfter > 0 || len(p.Resources) > 0
+}
+
+// inProcessProblem explains a misfit for which needsOwnProcess is the reason.
+const inProcessProblem = "calls run in the node's own process, which does not support --memory, --cputime, --lost-after or --resource; remove these settings, or use flow-node worker"
+
+// isInProcessMisfit reports whether a node is up with a processor's code, but cannot enforce its settings.
+func isInProcessMisfit(node, processor *messages.Object) bool {
+	e := node.GetNode().External
+	return node.Status == Up && e.GetInProcess() && e.Processor == processor.Id && needsOwnProcess(processor.GetProcessor())
+}
+
+func hasInProcessMisfit(view kv.View, processor *messages.Object) bool {
+	return slices.ContainsFunc(allNodes(view), func(node *messages.Object) bool { return isInProcessMisfit(node, processor) })
+}
+
+// isOnlyNode reports whether the network has no node but one embedded server. No other node can then
+// return with the current version.
+func isOnlyNode(view kv.View) bool {
+	nodes := allNodes(view)
+	return len(nodes) == 1 && !nodes[0].IsWorkerNode() && nodes[0].GetNode().External != nil
+}
