@@ -24,6 +24,9 @@ func contents(t *testing.T, files fs.FS) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	must(t, fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		if name == "flownode" { // it is a separate module
+			return fs.SkipDir
+		}
 		if err != nil || e.IsDir() || strings.HasSuffix(name, "_test.go") {
 			return err
 		}

@@ -10,8 +10,9 @@
 // share. A durable function is replayed from its start whenever it resumes, which reveals
 // nondeterministic code. Once any call has stalled, every wait of the node's client returns the reason.
 //
-// The package needs the program flow-node of the same release, in PATH or in the directory that the
-// variable FLOW_BIN names.
+// If the test binary imports package flownode, the node runs in the test's process too. Otherwise the
+// package needs the program flow-node of the same release, in PATH or in the directory that the variable
+// FLOW_BIN names.
 package flowtest
 
 import (
@@ -85,6 +86,9 @@ func (n *Node) start(handlers []flow.Handler) error {
 		return err
 	}
 	n.t.Cleanup(func() { os.RemoveAll(dir) })
+	if wire.StartTestNode != nil {
+		return n.startEmbedded(dir, handlers)
+	}
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(dir, "relay"), Net: "unix"})
 	if err != nil {
 		return err
@@ -98,17 +102,22 @@ func (n *Node) start(handlers []flow.Handler) error {
 	if n.Address, err = startNode(n.t, dir, listener.Addr().String()); err != nil {
 		return err
 	}
-	if n.Client, err = flow.NewClient(flow.Config{Addresses: []string{n.Address}, Token: "unused", Transport: transport}); err != nil {
-		return err
-	}
-	work, err := handlers[0].(interface {
-		NewTestWorker([]flow.Handler, *flow.Client) (worker, error)
-	}).NewTestWorker(handlers, n.Client)
+	work, err := n.newWorker(handlers)
 	if err != nil {
 		return err
 	}
 	relays.serve(work)
 	return n.deploy()
+}
+
+// newWorker creates the client for the node's address, and a worker that uses it.
+func (n *Node) newWorker(handlers []flow.Handler) (_ worker, err error) {
+	if n.Client, err = flow.NewClient(flow.Config{Addresses: []string{n.Address}, Token: "unused", Transport: transport}); err != nil {
+		return nil, err
+	}
+	return handlers[0].(interface {
+		NewTestWorker([]flow.Handler, *flow.Client) (worker, error)
+	}).NewTestWorker(handlers, n.Client)
 }
 
 // localUser sends no token. The node trusts its own user, and the user's tokens belong to other networks.

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -36,7 +35,7 @@ func startNode(t testing.TB, dir, relay string) (string, error) {
 		return "", err
 	}
 	for try := 1; ; try++ {
-		port, log := 61000+3*rand.IntN(1500), new(bytes.Buffer) // above Linux's ephemeral ports
+		port, log := randomPort(), new(bytes.Buffer)
 		node := exec.Command(program, "--test-clock", "--test-relay="+relay, fmt.Sprint("--data=", dir, "/data", try), "--runtime="+dir+"/run",
 			fmt.Sprint("--port=", port), fmt.Sprint("--cpus=", workers), "--partitions=1", "--isolation=none", "--stop-grace=1ms", "--log-level=warn")
 		node.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "FLOW_") || strings.HasPrefix(v, "OTEL_") })

@@ -15,6 +15,9 @@ func main() {
 	var packed bytes.Buffer
 	files, archive := os.DirFS("sdk/go"), zip.NewWriter(&packed)
 	err := fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		if name == "flownode" { // it is a separate module
+			return fs.SkipDir
+		}
 		if err != nil || e.IsDir() || strings.HasSuffix(name, "_test.go") {
 			return err
 		}
