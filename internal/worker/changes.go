@@ -52,6 +52,9 @@ type changesFrame struct {
 	Version       uint32            `json:"version"`
 	Base          *string           `json:"base"`
 	LoadTime      int64             `json:"load_time"`
+	Patches       []string          `json:"patches"`
+	OldBranches   []string          `json:"old_branches"`
+	NewBranches   []string          `json:"new_branches"`
 }
 
 type requestFrame struct {
@@ -90,6 +93,7 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		return nil, err
 	}
 	c.Base, c.LoadTime = f.Base, f.LoadTime
+	c.Patches, c.OldBranches, c.NewBranches = f.Patches, f.OldBranches, f.NewBranches
 	for i := range f.Requests {
 		r, err := f.Requests[i].decode()
 		if err != nil {

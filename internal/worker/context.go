@@ -46,6 +46,8 @@ func appendContext(b []byte, w *Work) []byte {
 		b = intMember(b, "rewinds", int64(t.Rewinds))
 		b = intMember(b, "tag", int64(t.Tag))
 		b = boolMember(b, "upgrade", t.Upgrade)
+		b = boolMember(b, "records_patches", t.RecordsPatches)
+		b = intMember(b, "attempt", int64(t.GetTurn().GetAttempt())) // only flowcli runs a committed turn again
 		b = stringMember(b, "runtime", t.Runtime)
 		b = intMember(b, "version", int64(t.Version))
 		b = append(listMember(b, "history", t.History, appendRecordedTurn), '}')
@@ -60,6 +62,7 @@ func openTurn(b []byte, t *messages.Turn) []byte {
 	b = boolMember(b, "should_continue", t.GetShouldContinue())
 	b = boolMember(b, "unread_answers", t.GetUnreadAnswers())
 	b = intMember(b, "next_answer", t.GetNextAnswer())
+	b = listMember(b, "patches", t.GetPatches(), appendString)
 	return listMember(b, "inputs", t.GetInputs(), appendInput)
 }
 

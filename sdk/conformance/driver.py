@@ -149,6 +149,9 @@ class Run:
     def do_redeploy(self, action: Action) -> None:
         self.project.deploy(action["redeploy"])
 
+    def do_upgrade(self, action: Action) -> None:
+        self.project.node.flowcli("workflow", "upgrade", self.calls[action["upgrade"]].id, f"--timeout={WAIT}")
+
     def do_result(self, action: Action) -> None:
         expect(self.call_of(action).get(WAIT), action["result"])
 

@@ -114,7 +114,7 @@ func earlierTries(call *messages.CallInfo) uint32 {
 // turnStart selects the turn that runs after the replay. For a waiting call, that is an extra turn
 // in which nothing happens.
 func turnStart(r *messages.Recording, purpose Purpose) *messages.TurnStart {
-	t := &messages.TurnStart{Seed: r.Seed, Round: r.Round, Version: r.Version, Runtime: r.Runtime, History: r.Turns}
+	t := &messages.TurnStart{Seed: r.Seed, Round: r.Round, Version: r.Version, Runtime: r.Runtime, History: r.Turns, RecordsPatches: r.RecordsPatches}
 	n := len(r.Turns)
 	switch last := finalTurn(r); {
 	case last != nil:

@@ -7,6 +7,7 @@ const { createHash } = require('node:crypto');
 const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
+const { Branches } = require('./branches.cjs');
 const { bounded } = require('./failures.cjs');
 const { Site, Wait } = require('./pending.cjs');
 const { Replies } = require('./replies.cjs');
@@ -91,6 +92,7 @@ class Execution extends Transaction {
   timers = new Timers();
   shields = new Shields();
   replies = new Replies();
+  branches = new Branches();
   /** What the callers of shield() await, until its code has ended. @type {Set<AnyWait>} */
   shielded = new Set();
   /** The children that the call's cancellation has cancelled, until they end. From version 3 on. @type {Set<Child>} */
@@ -313,6 +315,11 @@ class Execution extends Transaction {
     const n = Buffer.alloc(8);
     n.writeUIntBE(this.count(purpose), 2, 6);
     return createHash('sha256').update(this.seed, 'hex').update(purpose).update(n).digest();
+  }
+
+  /** @param {string} name */
+  patched(name) {
+    return this.branches.decide(name);
   }
 
   /** @param {string} args */

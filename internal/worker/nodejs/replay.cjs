@@ -16,7 +16,7 @@ const MAX_WAITS = 32; // MaxWaits of package messages
 /**
  * @typedef {InstanceType<typeof import('./execution.cjs').Child>} Child
  * @typedef {{kind: string, number: number, target?: string, digest: string, ordinal?: number, line?: string}} RecordedRequest
- * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, requests?: RecordedRequest[]}} Turn
+ * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, patches?: string[], records_patches?: boolean, requests?: RecordedRequest[]}} Turn
  * @typedef {{state: 'suspended' | 'continued' | 'finished' | 'failed' | 'cancelled', members: string[], value?: unknown}} Ending value is the result or the error
  */
 
@@ -90,7 +90,7 @@ class Coroutine {
     const { execution } = this;
     execution.replaying = false;
     await this.advance(turn);
-    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`, ...execution.replies.members()];
+    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`, ...execution.replies.members(), ...execution.branches.members()];
     if (execution.items.length) members.push(`"items":[${execution.items.splice(0)}]`);
     const requests = this.take();
     if (requests.length) members.push(`"requests":[${requests}]`);
@@ -113,7 +113,7 @@ class Coroutine {
       const { request, number, digest, ordinal, cancels } = child;
       return { ...request, kind: cancels ? 'cancel' : (request.kind ?? 'call'), number, digest, ordinal, line: lineOf(child) };
     });
-    return { requests, deadline: this.deadline(), more: this.execution.unsent.size > 0, last: Boolean(this.end) };
+    return { requests, deadline: this.deadline(), more: this.execution.unsent.size > 0, last: Boolean(this.end), patches: this.execution.branches.added };
   }
 
   /** Runs a recorded turn, and throws a Stall unless the function decides as it did then. @param {Turn} turn */
@@ -144,6 +144,7 @@ class Coroutine {
     this.number = turn.number;
     Object.assign(execution, { time: turn.time, shouldContinue: turn.should_continue ?? false, running: !this.end, items: [], itemBytes: 0 });
     execution.newWaits.clear();
+    execution.branches.begin(turn, execution.replaying);
     execution.replies.made.length = 0;
     this.inputs.push(...(turn.inputs ?? []));
     if (execution.version >= 2 && this.inputs.length > 1) this.inputs = inOrder(this.inputs, execution.version);

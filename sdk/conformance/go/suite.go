@@ -63,6 +63,7 @@ func main() {
 		durable("approval", approval), durable("basket", basket), durable("fill", fill), durable("rounds", rounds),
 		durable("lost_race", lostRace), durable("double_amount", doubleAmount),
 		durable("reserve", reserve), durable("order", order), durable("remind_twice", remindTwice), durable("return_early", returnEarly),
+		durable("screen", release(text).screen), durable("patch_in_step", patchInStep),
 		durable("stubborn", stubborn), durable("overdue", overdue),
 		task("meet", meet), durable("meet_in_step", meetInStep), method("Counter.meet", (*counter).meet),
 	)
@@ -129,6 +130,21 @@ type release string
 
 func (r release) checkout(d *flow.Durable, log string) (release, error) {
 	return r, errors.Join(note(d, log, "charged"), d.All(flow.Event[none]("ship").Next(d)), note(d, log, "shipped"))
+}
+
+func (r release) screen(d *flow.Durable, log string) ([]bool, error) {
+	screens := func() bool { return r == "patched" && d.Patched("fraud-check") || r == "removed" }
+	err := d.All(flow.Event[none]("paid").Next(d))
+	first := screens()
+	if first {
+		err = errors.Join(err, note(d, log, "screened"))
+	}
+	err = errors.Join(err, d.All(flow.Event[none]("ship").Next(d)), note(d, log, "shipped"))
+	return []bool{first, screens()}, err
+}
+
+func patchInStep(d *flow.Durable, _ none) (bool, error) {
+	return flow.Step(d, "decide", func(context.Context, none) (bool, error) { return d.Patched("fraud-check"), nil }, none{}).Wait(d)
 }
 
 func countUp(ctx context.Context, limit int) (_ int, err error) {

@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { Event, StoredMap, call, connect, continueAsNew, event, shield, sleep, step, thisCall } from "elasticcode";
+import { Event, StoredMap, call, connect, continueAsNew, event, patched, shield, sleep, step, thisCall } from "elasticcode";
 
 const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
 const AMOUNT = new Event("amount", (value) => {
@@ -70,6 +70,23 @@ export async function checkout(log) {
   await event("ship");
   await note(log, "shipped");
   return RELEASE;
+}
+
+const screens = () => (RELEASE === "patched" ? patched("fraud-check") : RELEASE === "removed");
+
+/** @durable @param {string} log */
+export async function screen(log) {
+  await event("paid");
+  const first = screens();
+  if (first) await note(log, "screened");
+  await event("ship");
+  await note(log, "shipped");
+  return [first, screens()];
+}
+
+/** @durable */
+export async function patch_in_step() {
+  return await step("decide", () => patched("fraud-check"), { retries: 0 });
 }
 
 /** @param {number} limit */

@@ -8,7 +8,7 @@ from datetime import date
 from pathlib import Path
 from typing import Any
 
-from elasticcode import Event, RemoteError, Result, Socket, StoredMap, TimeLimit, actor, continue_as_new, durable, event, readonly, sleep, step, task, this_call
+from elasticcode import Event, RemoteError, Result, Socket, StoredMap, TimeLimit, actor, continue_as_new, durable, event, patched, readonly, sleep, step, task, this_call
 
 RELEASE = Path(__file__).with_name("release.txt").read_text()
 AMOUNT = Event("amount", int, returns=int)
@@ -94,6 +94,27 @@ async def checkout(log: str) -> str:
     await event("ship")
     await _note(log, "shipped")
     return RELEASE
+
+
+def _screens() -> bool:
+    """Stands for three releases of the code: before a patch, with it, and after its removal."""
+    return patched("fraud-check") if RELEASE == "patched" else RELEASE == "removed"
+
+
+@durable
+async def screen(log: str) -> Any:
+    await event("paid")
+    first = _screens()
+    if first:
+        await _note(log, "screened")
+    await event("ship")
+    await _note(log, "shipped")
+    return [first, _screens()]
+
+
+@durable
+async def patch_in_step() -> Any:
+    return await step("decide", lambda: patched("fraud-check"), retries=0)
 
 
 def count_up(limit: int) -> Any:

@@ -34,6 +34,9 @@ type turnChanges struct {
 	Unread        []int     `json:"unread,omitempty"`
 	Orphans       []int     `json:"orphans,omitempty"`
 	Escaped       int       `json:"escaped,omitempty"`
+	Patches       []string  `json:"patches,omitempty"`
+	OldBranches   []string  `json:"old_branches,omitempty"`
+	NewBranches   []string  `json:"new_branches,omitempty"`
 }
 
 type reminder struct {

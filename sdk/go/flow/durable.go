@@ -68,6 +68,9 @@ type Durable struct {
 	itemBytes int
 	replies   []reply // of this turn
 
+	branches map[string]bool // the results of Patched
+	patches  []string        // the names that this turn records
+
 	continuation []raw
 	end          *ending
 }

@@ -29,6 +29,8 @@ type turn struct {
 	ShouldContinue                bool  `json:"should_continue"`
 	UnreadAnswers                 bool  `json:"unread_answers"`
 	NextAnswer                    int64 `json:"next_answer"`
+	RecordsPatches                bool  `json:"records_patches"`
+	Patches                       []string
 	Inputs                        []input
 	Requests                      []request
 	History                       []turn
@@ -144,7 +146,7 @@ func (d *Durable) advance(t turn) error {
 		d.deliver(in)
 	}
 	t.Inputs, t.Requests, t.History = nil, nil, nil
-	d.turn, d.items, d.itemBytes, d.replies = t, nil, 0, nil
+	d.turn, d.items, d.itemBytes, d.replies, d.patches = t, nil, 0, nil, nil
 	if d.end == nil && d.misused() == nil {
 		d.resume()
 	}
@@ -208,6 +210,7 @@ func (d *Durable) deadline() int64 {
 // respond returns the response for a new turn, and whether the round continues after it.
 func (d *Durable) respond() (response wire.Response, continues bool) {
 	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies}
+	d.describePatches(t)
 	requests, c := d.takeRequests(), changes{}
 	t.More = len(d.unsent) > 0
 	if continues = d.end == nil || d.openSteps > 0 || t.More; continues {

@@ -13,7 +13,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from ._background import _process  # noqa: F401 (it records the process that imported the package)
-from ._functions._durable import continue_as_new, durable
+from ._functions._durable import continue_as_new, durable, patched
 from ._lifecycle import around_call, on_start
 from ._values._registry import register
 from ._values._tags import blob
@@ -85,7 +85,7 @@ __version__ = "0.5.0"
 __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
     "Refused", "RemoteError", "Request", "Response", "Result", "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "actor", "around_call", "batched", "blob",
-    "connect", "continue_as_new", "decode", "durable", "event", "expr", "filter_items", "flush", "funnel", "on_start", "parallel", "pipeline", "readonly", "register",
+    "connect", "continue_as_new", "decode", "durable", "event", "expr", "filter_items", "flush", "funnel", "on_start", "parallel", "patched", "pipeline", "readonly", "register",
     "segment", "sleep", "step", "switch", "task", "template", "this_call", "upload", "value", "webhook",
     "Schedule", "Schedules",
 ]  # fmt: skip

@@ -39,6 +39,7 @@ type checking struct {
 	serving   *examiner // of the commit that serves; nil until it is needed
 	noServing bool      // that commit cannot run here
 	report    checkReport
+	patches   patchTally
 
 	waitingDurable string // the ID of an unfinished durable call, if there is one
 }
@@ -58,7 +59,8 @@ exception where it used to finish. A change may be intended: a pure function has
 a durable function does not match its journal, or a constructor no longer sets a stored attribute.
 
 The command exits with 11 if there are errors. A note never fails the check. Notes are about
-history from before the commit that serves, and about problems that this commit has too.
+history from before the commit that serves, and about problems that this commit has too. They also
+count the open calls on the old branch of each patch, and say when a patch can be removed.
 
 Only durable functions, the constructors of actors and functions that are declared pure are run.
 
@@ -126,6 +128,7 @@ func (k *checking) run(ctx context.Context, name string) (err error) {
 			return err
 		}
 	}
+	k.patches.report(&k.report, k.processor.Name)
 	if err := k.report.print(k.c); err != nil {
 		return err
 	}

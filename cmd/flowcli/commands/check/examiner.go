@@ -42,6 +42,7 @@ type examiner struct {
 	session   *recording.Session // nil after its worker has ended
 	functions map[string]*recording.Function
 	defaults  map[string]string // the states of new actors, by a method of their class
+	changes   *messages.Changes // of the last call that ran without a problem
 }
 
 func newExaminer(net *client.Client, config recording.Config) *examiner {
@@ -151,6 +152,7 @@ func (e *examiner) rerun(ctx context.Context, r *messages.Recording) ([]problem,
 	change, text := recording.Compare(r, done)
 	switch {
 	case change == recording.Same || change == recording.OtherError: // a message can contain addresses or times
+		e.changes = done.Changes
 		return nil, nil
 	case r.Call.Kind.Durable() && change == recording.OtherTurn:
 		return []problem{{level: levelChange, key: "turn", text: text}}, nil

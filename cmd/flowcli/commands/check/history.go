@@ -23,6 +23,7 @@ const (
 func (k *checking) checkCalls(ctx context.Context, socket *messages.RecordedSocket) error {
 	if k.isOverridden(socket) {
 		k.report.skip("function", "with an override")
+		k.patches.partial = k.patches.partial || socket.Kind.Durable()
 		return nil
 	}
 	f, err := k.working.function(ctx, socket.Function)
@@ -45,16 +46,21 @@ func (k *checking) checkCalls(ctx context.Context, socket *messages.RecordedSock
 	}
 	for _, list := range lists {
 		for r, err := range k.recordings(ctx, list) {
-			if err == nil {
+			if k.working.changes = nil; err == nil {
 				err = k.checkCall(ctx, r, waiting, replays, results)
+			}
+			if err == nil && socket.Kind.Durable() {
+				k.patches.add(r, k.working.changes, k.processor.Code.Commit)
 			}
 			if errors.Is(err, messages.Gone) || errors.Is(err, messages.NotFound) || errors.Is(err, messages.Conflict) {
 				k.report.skip("call", "that changed or expired during the check")
 			} else if err != nil {
 				return err
 			}
+			k.patches.partial = k.patches.partial || err != nil && list.Unfinished
 		}
 	}
+	k.patches.partial = k.patches.partial || open.Unfinished && open.PageToken != "" // the limit has ended the list
 	return nil
 }
 

@@ -14,6 +14,7 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Callable
 
 from .._values._tags import STORED
+from ._branches import Branches
 from ._closures import Closure
 from ._draft import Draft
 from ._program import Program
@@ -53,6 +54,7 @@ class Operations(Transaction):
         self.loop = TurnLoop(int(seed[:12], 16), program.file, version)
         self.commits_answers = version >= 2
         self.replies = Replies(program.encode, program.describe)
+        self.branches = Branches()
         self.replaying = False  # the running turn is a recorded one
         self._continuation: Continuation | None = None
         self._unsent: dict[tuple[str, int], Request] = {}  # by digest and ordinal, oldest first

@@ -74,7 +74,7 @@ class Execution(Operations):
         """Runs a new turn."""
         self.replaying = False
         self._advance(turn)
-        members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members()]
+        members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members(), *self.branches.members()]
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
             self._items.clear()
@@ -137,6 +137,7 @@ class Execution(Operations):
         self.number, self.should_continue = turn["number"], turn.get("should_continue", False)
         loop.advance(turn["time"])
         self.replies.clear()
+        self.branches.begin(turn, self.replaying)
         self._new_waits.clear()
         self._items, self._item_bytes = [], 0
         self._postponed = False
@@ -380,7 +381,7 @@ class CheckedExecution(Execution):
         )
         ending = super().run(turn)
         requests = [{**request.fields, "number": request.number, "shown": request.tree + request.args} for request in self._sent]
-        self._history.append(json.dumps({**record, "requests": requests, "deadline": self._deadline(), "more": bool(self._unsent)}))
+        self._history.append(json.dumps({**record, "requests": requests, "deadline": self._deadline(), "more": bool(self._unsent), "patches": self.branches.added}))
         if self._twin is None or self.number <= _FULL_REPLAYS:
             self._discard_twin()
             self._twin = Execution(self.program, self.seed, self.version)

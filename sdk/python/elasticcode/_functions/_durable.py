@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Callable, cast, overload
 
 from .. import _settings
+from .._durable._warnings import warn
 from .._settings_table import DURABLE, TASK
 from .._values import _edition
 from ..call import execution, task
@@ -59,3 +60,20 @@ def continue_as_new(*args: Any, **named: Any) -> R:  # type: ignore[type-var]
     from .._transport._encoding import encode  # slow to import
 
     return cast("R", execution("continue_as_new()").continue_as_new(encode([*args, named], "an argument", {}, edition=_edition.own, omits_unset=lambda: _edition.own() >= 3)))
+
+
+def patched(name: str) -> bool:
+    """Reports whether the running durable function takes the new branch of a change. Write `if patched("name"):`.
+
+    It is false only if the call had passed this point before the change was deployed. The first use of a name decides
+    until the function continues as new. `flowcli check` reports when the condition can be removed.
+
+    It raises Refused outside a durable function, and in a step.
+    """
+    if not isinstance(name, str):
+        raise TypeError(f"the name of a patch must be a str, not {type(name).__name__}")
+    running = execution("patched()")
+    if not hasattr(running, "branches"):  # the worker is older than this package
+        warn(f"patched({name!r}) is false until the network is at feature level 13; see `flowcli upgrade check`")
+        return False
+    return running.branches.decide(name)

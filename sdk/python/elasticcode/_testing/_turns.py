@@ -59,6 +59,7 @@ def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
     execution = call.execution = call.execution or _start_round(scheduler, call)
     unread_answers = any(call.answers.values()) or bool(scheduler.events)
     turn = {"number": execution.number + 1, "time": scheduler.now, "inputs": _codec.loads(json.dumps(call.inputs)), "unread_answers": unread_answers}
+    turn["records_patches"] = True
     call.inputs, call.awaits, call.waits_for = [], [], []
     try:
         ending = scheduler.unlocked(call, lambda: outside_loop(lambda: execution.run(turn)))
