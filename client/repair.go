@@ -27,6 +27,23 @@ func (c *Client) RewindCall(ctx context.Context, m *messages.RewindRequest) (*me
 	})
 }
 
+// RepairCalls rewinds or reruns those of up to 256 durable calls in which a step ran on some code, and
+// returns a result for each. Repeating it repeats no work.
+// Errors: Invalid, Conflict (the feature level is too low), Unavailable.
+func (c *Client) RepairCalls(ctx context.Context, m *messages.RepairCallsRequest) ([]*messages.RepairedCall, error) {
+	if m = proto.CloneOf(m); m.Key == "" {
+		m.Key = uuid.NewString()
+	}
+	ctx, end, cancel := limited(ctx, m.Timeout)
+	defer cancel()
+	response, err := doAs(ctx, c, asks{end, true}, func(ctx context.Context, to *lane) (*messages.RepairCallsResponse, error) {
+		request := proto.CloneOf(m)
+		request.Timeout = left(end)
+		return answer(to.journals.Repair(ctx, connect.NewRequest(request)))
+	})
+	return response.GetCalls(), err
+}
+
 // RetryCalls ends the retry delay of up to 256 calls, and returns a result for each.
 // Errors: Invalid, Unavailable.
 func (c *Client) RetryCalls(ctx context.Context, ids []string) ([]*messages.RetriedCall, error) {

@@ -210,7 +210,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	mailboxes, actors := keyed.New(cluster, reader, calls.Blobs)
 	paths.service(messagesconnect.NewMailboxesHandler(mailboxes, options...))
 	paths.service(messagesconnect.NewActorsHandler(actors, options...))
-	durable := journals.New(calls, cluster, reader, waiting)
+	durable := journals.New(calls, cluster, reader, waiting, guard)
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))
 	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
 	paths.service(messagesconnect.NewGeneratorsHandler(durable, options...))

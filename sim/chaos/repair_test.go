@@ -198,7 +198,8 @@ func TestRunbooksOfBulkRepair(t *testing.T) {
 		l.Ended(id, "finished")
 	}
 
-	hasWords(t, typeAll(t, w, runbook(t, "trouble.md#A step ran with a bug")), "1 call rewound")
+	hasWords(t, typeAll(t, w, runbook(t, "trouble.md#A step ran with a bug",
+		"shop.price=1.4", "shop.reserve="+l.Call(order).Commit[:7], "shop.charge", "shop.notify")), "1 call rewound")
 	l.CLI("approve", order, "address", `"home"`)
 	l.CLI("approve", order, "paid", `"card"`)
 	l.WantText("the result", l.Ended(order, "finished").GetResult(), `"old new home card"`)

@@ -40,7 +40,7 @@ func (s *Service) findByKey(ctx context.Context, key, owner string, row *message
 			calls = append(calls, response.GetPage().GetCalls()...)
 		}
 		for _, call := range calls {
-			if call != nil && guard.InSight(sight, call) {
+			if call != nil && call.RepairedAs == nil && guard.InSight(sight, call) {
 				found.Calls = append(found.Calls, withoutLog(Info(call)))
 				visible = append(visible, call)
 			}

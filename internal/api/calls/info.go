@@ -25,7 +25,7 @@ func Info(c *messages.Call) *messages.CallInfo {
 	}
 	info.Kind, info.MailboxKey, info.NotBefore, info.Leader, info.Items = c.Kind, c.MailboxKey, c.NotBefore, IDText(c.Leader), c.Items
 	info.IsWorkflow, info.Asked = c.Socket == messages.WorkflowSocket, IDText(c.Asked)
-	info.Workflow, info.Awaits, info.Again = IDText(c.Workflow), c.Awaits, IDText(c.Again)
+	info.Workflow, info.Awaits, info.Again, info.RepairedAs = IDText(c.Workflow), c.Awaits, IDText(c.Again), IDText(c.RepairedAs)
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost

@@ -2,6 +2,8 @@ package guard
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -18,6 +20,12 @@ func editsDeadLetters(procedure string) bool {
 // RecordEdit adds an audit record for a change that the requester has made in a socket's partition.
 // If the socket does not exist, the record is the network's. what must not contain a payload.
 func (g *Guard) RecordEdit(ctx context.Context, socket, what string) error {
+	return g.RecordDetail(ctx, socket, what, "")
+}
+
+// RecordDetail is RecordEdit with a detail, which must be empty below LevelBulkRepair. An erasure does not
+// change a detail, so it must not name calls or actors.
+func (g *Guard) RecordDetail(ctx context.Context, socket, what, detail string) error {
 	// A client must not be able to avoid the record by disconnecting.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
 	defer cancel()
@@ -27,10 +35,23 @@ func (g *Guard) RecordEdit(ctx context.Context, socket, what string) error {
 		return nil
 	})
 	if err == nil && o != nil {
-		err = rpc.Refusal(g.config.Propose(ctx, &messages.RecordEdit{Kind: o.Kind, Name: o.Id, Field: what}))
+		err = rpc.Refusal(g.config.Propose(ctx, &messages.RecordEdit{Kind: o.Kind, Name: o.Id, Field: what, Detail: detail}))
 	}
 	if err != nil {
 		return messages.Errorf(messages.Deadline, "", "", "the change was made, but could not be added to the audit log: %v", err)
 	}
 	return nil
+}
+
+// MaxAuditedIDs limits the call IDs in one audit record.
+const MaxAuditedIDs = 20
+
+// DescribeCalls returns the text of an audit record about calls. It separates their IDs with spaces, because
+// an erasure removes them as whole words.
+func DescribeCalls(verb, noun string, ids []string) string {
+	text := fmt.Sprintf("%s %s: %s", verb, rpc.Count(len(ids), noun), strings.Join(ids[:min(len(ids), MaxAuditedIDs)], " "))
+	if len(ids) > MaxAuditedIDs {
+		text += fmt.Sprintf(" and %d more", len(ids)-MaxAuditedIDs)
+	}
+	return text
 }

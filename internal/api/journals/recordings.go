@@ -48,6 +48,9 @@ func (r *Recordings) Get(ctx context.Context, request *connect.Request[messages.
 	if err == nil {
 		err = r.addCode(ctx, op, response.Recording)
 	}
+	if err == nil {
+		response.Recording.RecordsPatches = s.cluster.Level() >= messages.LevelPatches
+	}
 	if err == nil && !m.ExactVersion {
 		response.Recording.Version = min(response.Recording.Version, commonVersion)
 	}

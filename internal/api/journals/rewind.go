@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
 
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -42,6 +43,11 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 	if err := rpc.Refusal(reply, err); err != nil || m.DryRun {
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 	}
+	if !response.Plan.GetSkipped() && response.Plan.GetTurn() != 0 {
+		if err := s.auditRewind(ctx, id, position.GetIndex(), m.From); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
 	err = s.poll(ctx, op, limit, func() (done bool, err error) {
 		response.Journal, err = s.journal(ctx, id, position.GetIndex(), 0, -1)
 		return response.Plan.GetSkipped() || !response.Journal.GetUpgrading(), err
@@ -60,4 +66,16 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 		response.Plan = cmp.Or(journal.LastRewind, &messages.RewindPlan{})
 	}
 	return connect.NewResponse(response), nil
+}
+
+// auditRewind records that a rewind was requested, even if the client has disconnected.
+func (s *Service) auditRewind(ctx context.Context, id messages.CallID, index uint64, from string) error {
+	if s.cluster.Level() < messages.LevelBulkRepair {
+		return nil
+	}
+	journal, err := s.journal(context.WithoutCancel(ctx), id, index, 0, -1)
+	if err != nil {
+		return err
+	}
+	return s.guard.RecordDetail(ctx, journal.Call.Socket, guard.DescribeCalls("rewound", "call", []string{id.String()}), "from "+from)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -26,11 +27,12 @@ type Service struct {
 	cluster backend.Cluster
 	reads   *backend.Reader
 	waiting *admission.InFlight
+	guard   *guard.Guard
 }
 
 // New creates the service. api.New registers it.
-func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, waiting *admission.InFlight) *Service {
-	return &Service{calls: calls, cluster: cluster, reads: reads, waiting: waiting}
+func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, waiting *admission.InFlight, guard *guard.Guard) *Service {
+	return &Service{calls: calls, cluster: cluster, reads: reads, waiting: waiting, guard: guard}
 }
 
 // locate parses a call ID, and returns it with the index that a linearizable read needs.

@@ -3,7 +3,10 @@
 package keyed
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -43,6 +46,9 @@ func (s service) edit(ctx context.Context, partition uint32, command proto.Messa
 	if err := rpc.Refusal(reply, err); err != nil {
 		return err
 	}
+	if s.cluster.Level() >= messages.LevelBulkRepair {
+		record.Detail = detailOf(command)
+	}
 	guard.Sign(ctx, record)
 	// A client must not be able to avoid the record by disconnecting.
 	recording, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
@@ -52,6 +58,32 @@ func (s service) edit(ctx context.Context, partition uint32, command proto.Messa
 		return messages.Errorf(messages.Deadline, "", "", "the change was made, but could not be added to the audit log: %v", err)
 	}
 	return nil
+}
+
+// detailOf says what an edit did, for the audit log.
+func detailOf(command proto.Message) string {
+	var parts []string
+	switch m := command.(type) {
+	case *messages.SetState:
+		if !m.Replace {
+			return "deleted"
+		}
+		return "set"
+	case *messages.ConfigureKey:
+		if m.Clear {
+			parts = append(parts, "cleared")
+		}
+		if m.Concurrency != nil {
+			parts = append(parts, fmt.Sprint("concurrency=", m.GetConcurrency()))
+		}
+		if m.Paused != nil {
+			parts = append(parts, fmt.Sprint("paused=", m.GetPaused()))
+		}
+		if m.Rate != nil {
+			parts = append(parts, "rate="+cmp.Or(m.GetRate(), "0"))
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // checkKey rejects a mailbox key or actor ID that no call can have.

@@ -2,20 +2,15 @@ package letters
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/elasticcode/flow/internal/api/calls"
-	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/messages"
 )
-
-// maxAuditedIDs limits the call IDs in one audit record.
-const maxAuditedIDs = 20
 
 // An audited letter has only what its audit record needs. Its arguments must not reach the record.
 type audited struct{ id, socket string }
@@ -27,8 +22,8 @@ func auditedOf(letter *messages.DeadLetter) audited {
 // recordEdits adds audit records that name every edited letter.
 func (s *Service) recordEdits(ctx context.Context, letters ...audited) error {
 	return s.record(ctx, letters, func(ids []string) (fields []string) {
-		for some := range slices.Chunk(ids, maxAuditedIDs) {
-			fields = append(fields, describe("edited", some))
+		for some := range slices.Chunk(ids, guard.MaxAuditedIDs) {
+			fields = append(fields, guard.DescribeCalls("edited", "dead letter", some))
 		}
 		return fields
 	})
@@ -37,7 +32,7 @@ func (s *Service) recordEdits(ctx context.Context, letters ...audited) error {
 // recordDrops adds one audit record for each socket, so that dropping a million letters does not push
 // all other records out of the log.
 func (s *Service) recordDrops(ctx context.Context, letters []audited) error {
-	return s.record(ctx, letters, func(ids []string) []string { return []string{describe("dropped", ids)} })
+	return s.record(ctx, letters, func(ids []string) []string { return []string{guard.DescribeCalls("dropped", "dead letter", ids)} })
 }
 
 // record adds an audit record for each text that fields returns for a socket's letters. It skips zero values.
@@ -56,15 +51,6 @@ func (s *Service) record(ctx context.Context, letters []audited, fields func(ids
 		}
 	}
 	return group.Wait()
-}
-
-// describe separates IDs with spaces, because an erasure removes them as whole words.
-func describe(verb string, ids []string) string {
-	text := fmt.Sprintf("%s %s: %s", verb, rpc.Count(len(ids), "dead letter"), strings.Join(ids[:min(len(ids), maxAuditedIDs)], " "))
-	if len(ids) > maxAuditedIDs {
-		text += fmt.Sprintf(" and %d more", len(ids)-maxAuditedIDs)
-	}
-	return text
 }
 
 // beforeDrop finds the sockets of a partition's letters. A letter that cannot be read has no socket.

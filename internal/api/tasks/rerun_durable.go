@@ -35,7 +35,11 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	if _, err := w.Calls.DropLetterOf(ctx, old); err != nil {
 		return nil, letterRemains(op, subject, id, err)
 	}
-	return &messages.SubmitResponse{Id: id, State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}, nil
+	response := &messages.SubmitResponse{Id: id, State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}
+	if len(old.Again) > 0 && !response.Duplicate {
+		response.Warning = fmt.Sprintf("the call was already rerun as %s, so this rerun repeats that work", calls.IDText(old.Again))
+	}
+	return response, nil
 }
 
 // letterRemains returns the error for a rerun whose original call is still a dead letter.

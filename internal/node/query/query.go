@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
@@ -141,6 +142,10 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 	case *messages.QueryRequest_Journal:
 		var err error
 		to.Journal, to.Call, err = partition.Journal(view, q.Journal, now)
+		return err
+	case *messages.QueryRequest_Repair:
+		var err error
+		to.Repair, err = durable.WouldRepair(view, messages.GroupID(request.GetGroup()), now, q.Repair)
 		return err
 	case *messages.QueryRequest_Recording:
 		return partition.Recording(view, q.Recording, now, to)

@@ -47,6 +47,7 @@ func (c *change) audit(by *messages.By, m proto.Message) {
 			return
 		}
 		r.Verb, r.Kind, r.Name, r.Fields = "update", m.Kind, m.Name, fieldsOf(m)
+		r.Detail = c.auditDetail(detailOf(m))
 	case *messages.Delete:
 		r.Verb, r.Kind, r.Name = "delete", m.Kind, m.Name
 	default:
@@ -72,7 +73,7 @@ func (c *change) recordEdit(m *messages.RecordEdit) *messages.Error {
 	if o == nil {
 		return missing(c, op, m.Name, m.Kind, m.Name)
 	}
-	c.auditAs(m.By, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{m.Field}})
+	c.auditAs(m.By, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{m.Field}, Detail: c.auditDetail(m.Detail)})
 	return nil
 }
 

@@ -139,7 +139,7 @@ func (c *change) recordBackup(m *messages.RecordBackup) *messages.Error {
 	if o := network(c); s.SupersededBy != "" && !o.GetNetwork().Paused {
 		o.GetNetwork().Paused = true
 		c.save(o)
-		c.auditAs(nil, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{"paused"}})
+		c.auditAs(nil, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{"paused"}, Detail: c.auditDetail("paused=true")})
 		c.place()
 	}
 	return nil

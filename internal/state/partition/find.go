@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
@@ -43,13 +44,20 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 }
 
 // FindAlternates returns the calls that have an alternate of an ID, because another scope used their
-// key first. It checks every socket and queue, and the workflows of one owner.
+// key first. It checks every socket and queue, and the workflows of one owner. A repair's rerun replaces
+// its original, and is also returned for the ID itself.
 func FindAlternates(view kv.View, q *messages.KeyQuery, now int64) *messages.CallPage {
-	page := &messages.CallPage{}
-	for _, k := range socket.States(view) {
-		if c, ok := GetCall(view, messages.CallIDFrom(q.Id).Alternate(messages.ScopeOf(socket.ID(view, k.Number), q.Owner)), false, now); ok {
-			page.Calls = append(page.Calls, c)
+	page, id := &messages.CallPage{}, messages.CallIDFrom(q.Id)
+	add := func(original messages.CallID) {
+		if latest := retention.LatestRepair(view, original); latest != id {
+			if c, ok := GetCall(view, latest, false, now); ok {
+				page.Calls = append(page.Calls, c)
+			}
 		}
+	}
+	add(id)
+	for _, k := range socket.States(view) {
+		add(id.Alternate(messages.ScopeOf(socket.ID(view, k.Number), q.Owner)))
 	}
 	return page
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/counters"
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
@@ -32,6 +33,11 @@ func GetCall(view kv.View, id messages.CallID, withArguments bool, now int64) (*
 	newWaits(view, now).explain(rec)
 	call.Fill(view, rec)
 	rec.Log, rec.Artifacts = call.LogUpTo(view, rec, over(rec)), call.Artifacts(view, rec)
+	if rec.State == messages.CallState_FAILED && rec.Kind.Durable() {
+		if rerun := retention.LatestRepair(view, id); rerun != id {
+			rec.RepairedAs = rerun.Bytes()
+		}
+	}
 	if withArguments {
 		rec.Arguments = call.Arguments(view, rec)
 		if rec.Socket == messages.WorkflowSocket {

@@ -122,6 +122,7 @@ function Table({ changes, keyOf }: { changes: Audited[]; keyOf: (r: Audited) => 
               </td>
               <td className="wide">
                 <Text className="muted">{(r.fields ?? []).join(", ")}</Text>
+                {r.detail && <Text>{` (${r.detail})`}</Text>}
                 {r.commit && <span className="id"> {shortCommit(r.commit)}</span>}
               </td>
               <td className="muted" title={r.token && `Token ${r.token}`}>

@@ -22,6 +22,7 @@ import { Log } from "../waterfall/log";
 import { href, Link, setQuery, useQueryFlag, useRoute } from "../router";
 import { CodeRunPanel, RunPanel } from "../run/panel";
 import { FunctionOverview } from "./overview";
+import { RepairButton } from "./repair";
 import { Settings, Triggers } from "./settings";
 import { Warnings } from "./warnings";
 
@@ -70,6 +71,7 @@ function Details({ data }: { data: ObjectResponse }) {
                 {action === "pause" ? "Pause" : action === "start" ? "Start" : "Resume"} processor
               </ActionButton>
             )}
+            {(spec.kind === "FUNCTION_DURABLE" || spec.kind === "FUNCTION_DURABLE_METHOD") && <RepairButton socket={name} />}
             {tab !== "code" && (
               <ActionButton ref={runButton} permission="RUN_TASK" on={name} className={running ? "" : "main"} aria-keyshortcuts="r" aria-expanded={running} onClick={() => setRunning(!running)}>
                 <IconRun /> Run…

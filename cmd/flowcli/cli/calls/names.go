@@ -253,8 +253,26 @@ func ResolveRun(ctx context.Context, c *cli.CLI, net *client.Client, given strin
 }
 
 // ByKey returns the ID of a socket's call for an idempotency key, and the call if it is readable. If
-// another socket in the partition used the key first, the call has the alternate ID.
+// another socket in the partition used the key first, the call has the alternate ID. After a repair, the key
+// leads to the call's rerun.
 func ByKey(ctx context.Context, net *client.Client, socket *messages.Object, key string) (string, *messages.CallInfo) {
+	id, call := firstByKey(ctx, net, socket, key)
+	if rerun := call.GetRepairedAs(); rerun != "" {
+		call, _ = net.GetCall(ctx, rerun, false)
+		return rerun, call
+	}
+	if call == nil { // retention can drop the original before its rerun
+		found, _ := net.FindCalls(ctx, &messages.FindCallsRequest{Key: key})
+		for _, rerun := range found.GetCalls() {
+			if rerun.Socket == socket.GetName() {
+				return rerun.Id, rerun
+			}
+		}
+	}
+	return id, call
+}
+
+func firstByKey(ctx context.Context, net *client.Client, socket *messages.Object, key string) (string, *messages.CallInfo) {
 	first := messages.NewCallID(key, messages.GroupID(socket.GetSocket().GetPartition()), 0)
 	alternate := first.Alternate(messages.ScopeOf(socket.GetId(), "")).String()
 	if call, err := net.GetCall(ctx, alternate, false); err == nil || errors.Is(err, messages.Gone) {

@@ -100,6 +100,9 @@ func auditAction(r *messages.Audited) string {
 // fieldsAndCommit lists the changed fields, and the commit that a processor was set to.
 func fieldsAndCommit(r *messages.Audited) string {
 	fields := strings.Join(r.Fields, ", ")
+	if r.Detail != "" {
+		fields += " (" + r.Detail + ")"
+	}
 	if r.Commit == "" {
 		return fields
 	}

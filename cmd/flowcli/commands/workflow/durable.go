@@ -63,8 +63,14 @@ Otherwise nothing changes, and the error names the difference.
 its work from there. Only the earlier history must match. The call keeps its ID, its key and
 the answers that it has received. Its unfinished child calls from that point on are
 cancelled, but nothing is undone. A call that has not reached that point is only upgraded.
-With filters, calls on the current code are skipped, so you can safely repeat the command.`,
-		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil\nflowcli workflow upgrade -s shop.fulfil --from shop.reserve --dry-run",
+With filters, calls on the current code are skipped, so you can safely repeat the command.
+
+--ran STEP=CODE repairs the calls in which a step or socket ran on a bad release, even if
+they have moved to the fix since. An unfinished call is rewound to that step, or to an earlier
+--from. A failed call is rerun, and its idempotency key then leads to the rerun. A call that
+compensated needs a --from that keeps no earlier child call, unless you name its ID.
+Repeating the command repeats no work.`,
+		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil\nflowcli workflow upgrade -s shop.fulfil --from shop.reserve --dry-run\nflowcli workflow upgrade -s shop.fulfil --ran shop.price=1.4",
 	}
 	timeout := &flagvalue.Duration{DefaultUnit: time.Second, Value: time.Minute}
 	cmd.Flags().Var(timeout, "timeout", "how long to wait for each call to be replayed on the current code, in seconds or with a unit; 0 means no timeout (default 1m)")
@@ -73,6 +79,9 @@ With filters, calls on the current code are skipped, so you can safely repeat th
 		net, err := c.Connect()
 		if err != nil {
 			return err
+		}
+		if repair, err := newRepairer(cmd, rewind); err == nil {
+			return repair.one(cmd.Context(), net, id)
 		}
 		if rewind.from != "" {
 			return rewind.one(cmd.Context(), net, id)
@@ -91,6 +100,9 @@ With filters, calls on the current code are skipped, so you can safely repeat th
 		}
 		return nil
 	}, func(cmd *cobra.Command, net *client.Client, wanted *calls.Query) error {
+		if repair, err := newRepairer(cmd, rewind); err == nil {
+			return repair.many(cmd, net, wanted)
+		}
 		if rewind.from != "" {
 			return rewind.many(cmd, net, wanted)
 		}

@@ -21,7 +21,7 @@ import (
 // rewinder implements `workflow upgrade --from`.
 type rewinder struct {
 	c           *cli.CLI
-	from        string
+	from, ran   string
 	dryRun, yes bool
 	timeout     *flagvalue.Duration
 }
@@ -29,14 +29,20 @@ type rewinder struct {
 func newRewinder(c *cli.CLI, cmd *cobra.Command, timeout *flagvalue.Duration) *rewinder {
 	r := &rewinder{c: c, timeout: timeout}
 	cmd.Flags().StringVar(&r.from, "from", "", "rewind to the first call of this socket, or to the step with this name")
-	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "with --from, list the calls and count the child calls that would run again, but change nothing")
-	cmd.Flags().BoolVar(&r.yes, "yes", false, "skip the confirmation prompt when rewinding several calls")
+	cmd.Flags().StringVar(&r.ran, "ran", "", "repair the calls in which a step or socket ran on a release label, version or commit, given as `STEP=CODE`")
+	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "with --from or --ran, list the calls and count the child calls that would run again, but change nothing")
+	cmd.Flags().BoolVar(&r.yes, "yes", false, "skip the confirmation prompt when rewinding or repairing several calls")
 	return r
 }
 
 // checkFlags rejects the flags that would otherwise cause a plain upgrade by mistake.
 func (r *rewinder) checkFlags(cmd *cobra.Command, _ []string) error {
-	if r.from == "" && (r.dryRun || cmd.Flag("from").Changed) {
+	if cmd.Flag("ran").Changed {
+		if _, err := newRepairer(cmd, r); err != nil {
+			return err
+		}
+	}
+	if r.from == "" && (r.dryRun && r.ran == "" || cmd.Flag("from").Changed) {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a rewind or a dry run needs --from with the name of a socket or step")
 	}
 	return nil
@@ -132,8 +138,8 @@ func (r *rewinder) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 		err = r.each(ctx, net, selected, false, &done, func(id string) { fmt.Fprintln(r.c.Out, id) })
 		r.c.Notef("%s rewound, %d only upgraded, %d skipped", view.Counted(done.rewound, "call"), done.upgraded, done.skipped)
 	}
-	if len(selected) == 0 && planned.skipped > 0 {
-		r.c.Notef("the skipped calls are already on the current code; deploy the fix first, or rewind a call by its ID")
+	if planned.skipped > 0 {
+		r.c.Notef("the skipped calls are already on the current code; deploy the fix first, or select calls with `flowcli workflow upgrade --ran STEP=CODE`")
 	}
 	if err == nil && done.failed > 0 {
 		return messages.Errorf(messages.Conflict, "rewind", "calls", "%s could not be rewound", view.Counted(done.failed, "call")).WithHint("fix the cause, and repeat the command")

@@ -40,6 +40,9 @@ func (ctx *Context) StepEnded(rec *call.Record, result []byte) {
 	m := &messages.EndedStep{Step: rec.Step, Call: rec.Id, State: rec.State}
 	if rec.Step.Request != 0 {
 		m.Parent = rec.Flowparent
+		if ctx.Partition.Level >= messages.LevelBulkRepair {
+			m.Commit = rec.Commit
+		}
 	}
 	if rec.State == messages.CallState_FINISHED {
 		m.Result = result

@@ -73,10 +73,12 @@ func Admit(ctx *apply.Context, e *messages.Enqueue) (*socket.Socket, messages.Ca
 	if ctx.Coalesced.Has(id) {
 		ctx.FlushCoalesced()
 	}
-	if reply, refusal, known := answerCallAsWrapper(ctx, id, e); known {
-		return nil, id, reply, refusal
+	reply, refusal, known := answerCallAsWrapper(ctx, id, e)
+	if !known {
+		reply, refusal, known = AnswerRepeated(ctx, id, messages.ScopeOf(e.Socket, e.Owner), e.Content)
 	}
-	if reply, refusal, known := AnswerRepeated(ctx, id, messages.ScopeOf(e.Socket, e.Owner), e.Content); known {
+	if known {
+		reply, refusal = followRepair(ctx, id, reply, refusal)
 		return nil, id, reply, refusal
 	}
 	k, refusal := openSocket(ctx, id, e.Socket, e.Arguments)

@@ -79,7 +79,9 @@ func findInOtherScope(ctx *apply.Context, id messages.CallID, own, other message
 // answerWithTwin returns the reply of a duplicate, or redirects the command to the duplicate's ID.
 func answerWithTwin(ctx *apply.Context, id messages.CallID, duplicate *messages.Reply) (reply *messages.Reply, refusal *messages.Error, known bool) {
 	if twin := messages.CallIDFrom(duplicate.GetEnqueued().Id); twin != id {
-		return nil, otherContent(twin), true
+		reply, refusal = followRepair(ctx, id, nil, otherContent(twin))
+	} else {
+		reply, refusal = followRepair(ctx, id, ctx.Unchanged(duplicate), nil)
 	}
-	return ctx.Unchanged(duplicate), nil, true
+	return reply, refusal, true
 }

@@ -34,7 +34,7 @@ func ask(ctx *apply.Context, m *messages.Ask) (*messages.Reply, *messages.Error)
 		return reply, refusal
 	}
 	asked := messages.CallIDFrom(m.Answer.GetWorkflow())
-	place, ok := call.Find(ctx.Tx, asked)
+	place, ok := latestRepair(ctx, asked)
 	if !ok {
 		return nil, retention.Missing(ctx.Tx, op, asked)
 	}

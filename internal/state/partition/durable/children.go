@@ -113,7 +113,7 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 		return
 	}
 	values.AddNames(ctx, messages.References(m.Result))
-	h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: child.Request, State: m.State, Value: m.Result, Error: m.Error})
+	h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: child.Request, State: m.State, Value: m.Result, Error: m.Error, Commit: m.Commit})
 	h.EndChild(ctx.Tx, child, failed(m.State) && !h.Over)
 	h.Save(ctx.Tx)
 	switch {

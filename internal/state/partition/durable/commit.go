@@ -93,6 +93,10 @@ func malformed(h *journal.Head, c *messages.Changes) string {
 		return fmt.Sprintf("the turn has %d requests (limit %d)", len(c.Requests), messages.MaxRequests)
 	case len(c.Awaits) > messages.MaxRequests:
 		return fmt.Sprintf("the turn waits for %d events (limit %d)", len(c.Awaits), messages.MaxRequests)
+	case len(c.Patches) > messages.MaxPatches:
+		return fmt.Sprintf("the turn has %d new patches (limit %d)", len(c.Patches), messages.MaxPatches)
+	case slices.ContainsFunc(c.Patches, func(name string) bool { return len(name) > messages.MaxName }):
+		return fmt.Sprintf("a patch's name is too long (limit %d bytes)", messages.MaxName)
 	case call.Size(c.ContinueAsNew) > messages.MaxValue || c.ContinueAsNew.Inline() > messages.MaxInline:
 		return fmt.Sprintf("the arguments of continue_as_new are too large: %d bytes", call.Size(c.ContinueAsNew))
 	}
@@ -138,6 +142,9 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	if ctx.Partition.Level >= messages.LevelSteps {
 		t.Attempt = rec.Attempt
 	}
+	if ctx.Partition.Level >= messages.LevelPatches {
+		t.Patches = c.Patches
+	}
 	if h.Version >= 2 {
 		calls.Emit(ctx, k, rec, c.Items)
 	}
@@ -149,7 +156,9 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	h.AddTurn(ctx.Tx, t, h.Next.Through)
 	h.Tag, h.Next = rec.Attempt, journal.Plan{}
 	if h.Rewinding() { // this turn was running when the rewind was requested
-		h.Rewind.Cut = findCut(ctx.Tx, h, h.Rewind.From)
+		if h.Rewind.Cut = cutAt(ctx.Tx, h, h.Rewind.Turn); h.Rewind.Turn == 0 {
+			h.Rewind.Cut = findCut(ctx.Tx, h, h.Rewind.From)
+		}
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 // answer accepts an answer for a durable call, and returns the call that received it. That is nil
 // if the answer was accepted before.
 func answer(ctx *apply.Context, rec *call.Record, m *messages.Answer) (*call.Record, *messages.Error) {
-	if workflows.Repeated(ctx, inbox.Of(rec.Call), m) {
+	if answeredBefore(ctx, rec, m) {
 		return nil, nil
 	}
 	to, refusal := receiver(ctx, "answer", rec, m)
@@ -57,7 +57,7 @@ func receiver(ctx *apply.Context, op string, rec *call.Record, m *messages.Answe
 const maxFollowedReruns = 64
 
 // hasEnded returns the error for an answer to an ended call. It names the call's latest rerun, because
-// an idempotency key still leads to the original.
+// only a repair moves the idempotency key.
 func hasEnded(ctx *apply.Context, op, subject string, rec *call.Record) *messages.Error {
 	latest := rec.ID()
 	for range maxFollowedReruns {

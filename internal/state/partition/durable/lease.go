@@ -54,6 +54,9 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 			start.Turn.Step.Offer = calls.TurnOffer(ctx, p, parent, h.Inputs+1)
 		}
 	}
+	if start.Turn != nil {
+		start.Turn.RecordsPatches = ctx.Partition.Level >= messages.LevelPatches
+	}
 	useCode(ctx.Tx, start, commit, served)
 	rec.Commit = start.Commit
 }
@@ -70,6 +73,9 @@ func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotComm
 		useCode(view, start, addStep(view, rec, parent, h, start, false), slotCommit)
 	} else if commit := rec.Step.GetCommit(); commit != "" {
 		useCode(view, start, commit, slotCommit)
+	}
+	if start.Turn != nil {
+		start.Turn.RecordsPatches = apply.LoadPartition(view).Level >= messages.LevelPatches
 	}
 }
 

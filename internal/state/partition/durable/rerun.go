@@ -44,6 +44,11 @@ func Rerun(ctx *apply.Context, m *messages.RerunCall) (*messages.Reply, *message
 
 // Again is Rerun for a call that was found, and a new ID that is known to be unused.
 func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messages.Reply, *messages.Error) {
+	return again(ctx, old, m, nil)
+}
+
+// again starts a rerun. For a repair, adopt completes the new call, which also keeps the original's answers.
+func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt func(*call.Record, *journal.Head)) (*messages.Reply, *messages.Error) {
 	id, args, subject := messages.CallIDFrom(m.Call.Id), call.Arguments(ctx.Tx, old), "call "+old.ID().String()
 	k, from := calls.SocketOrSuccessor(ctx, old.Socket, m.Successor), &source{Head: &journal.Head{}}
 	h, begun := journal.Load(ctx.Tx, old.Seq)
@@ -81,10 +86,14 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 	rec.Events[0].Note = "rerun of call " + old.ID().String()
 	calls.KeepTick(ctx, rec, old)
 	if begun {
+		from.keepEvents = from.keepEvents || adopt != nil
 		copied := from.copyTo(ctx, rec)
 		copied.Socket = k.Number
 		if copied.RerunOf = old.ID(); code != nil {
 			copied.Pin = pin(ctx, p, code)
+		}
+		if adopt != nil {
+			adopt(rec, copied)
 		}
 		copied.Save(ctx.Tx)
 		h.Again = id

@@ -46,7 +46,7 @@ func Rewind(ctx *apply.Context, m *messages.RewindCall) (*messages.Reply, *messa
 	case !begun || h.Over || h.Pin == "" || rec.Attempt == 0:
 		return ctx.Unchanged(planReply(journal.Cut{}, true)), nil
 	case h.Upgrading && h.Rewind.From != m.From:
-		return nil, messages.Errorf(messages.Conflict, opRewind, subject, "another upgrade of the call is pending").WithHint("`flowcli explain call %s` shows what it is waiting for", id)
+		return nil, otherUpgrade(opRewind, id)
 	case h.Size > maxRerunBytes:
 		return nil, messages.Errorf(messages.Invalid, opRewind, subject, "the call's journal (recorded history) is too large: %d MiB (limit %d MiB)", h.Size>>20, maxRerunBytes>>20)
 	}
@@ -60,13 +60,22 @@ func Rewind(ctx *apply.Context, m *messages.RewindCall) (*messages.Reply, *messa
 	case m.DryRun:
 		return ctx.Unchanged(planReply(cut, false)), nil
 	case !h.Upgrading: // otherwise the request joins the pending rewind
-		h.Upgrading, h.UpgradeError = true, ""
-		h.Rewind = journal.Rewind{Count: h.Rewind.Count, From: m.From, Cut: cut}
-		rec.Note(ctx.Now, call.Upgraded, workflows.By(m.By))
+		beginRewind(ctx, rec, h, m.From, cut, m.By)
 	}
 	h.Rewind.Key = m.Key
 	settle(ctx, k, rec, h)
 	return planReply(cut, false), nil
+}
+
+// beginRewind makes a call try the turn at a cut. The caller settles the call.
+func beginRewind(ctx *apply.Context, rec *call.Record, h *journal.Head, from string, cut journal.Cut, by string) {
+	h.Upgrading, h.UpgradeError = true, ""
+	h.Rewind = journal.Rewind{Count: h.Rewind.Count, From: from, Cut: cut}
+	rec.Note(ctx.Now, call.Upgraded, workflows.By(by))
+}
+
+func otherUpgrade(op string, id messages.CallID) *messages.Error {
+	return messages.Errorf(messages.Conflict, op, "call "+id.String(), "another upgrade of the call is pending").WithHint("`flowcli explain call %s` shows what it is waiting for", id)
 }
 
 func planReply(cut journal.Cut, skipped bool) *messages.Reply {
@@ -76,18 +85,29 @@ func planReply(cut journal.Cut, skipped bool) *messages.Reply {
 }
 
 // findCut returns the cut at the turn that first requested a socket or step.
-func findCut(view kv.View, h *journal.Head, name string) (cut journal.Cut) {
-	matches := func(r *messages.Request) bool {
-		return submits(r) && !r.Kind.Answers() && (r.Name == name || r.Target == name)
-	}
+func findCut(view kv.View, h *journal.Head, name string) journal.Cut {
 	for n := uint32(1); n <= h.Turns; n++ {
-		requests := h.Decisions(view, n).Requests
-		if cut.Turn == 0 && slices.ContainsFunc(requests, matches) {
-			cut.Turn, cut.Request = n, requests[0].Number
-			cut.Open = uint32(len(h.Children(view, cut.Request, math.MaxInt)))
+		if slices.ContainsFunc(h.Decisions(view, n).Requests, func(r *messages.Request) bool { return isRequestOf(r, name) }) {
+			return cutAt(view, h, n)
 		}
-		for _, r := range requests {
-			if cut.Turn != 0 && len(r.Call) > 0 {
+	}
+	return journal.Cut{}
+}
+
+func isRequestOf(r *messages.Request, name string) bool {
+	return submits(r) && !r.Kind.Answers() && (r.Name == name || r.Target == name)
+}
+
+// cutAt returns the cut at a turn that has requests. The cut at turn 0 is empty.
+func cutAt(view kv.View, h *journal.Head, turn uint32) (cut journal.Cut) {
+	if turn == 0 {
+		return cut
+	}
+	cut.Turn, cut.Request = turn, h.Decisions(view, turn).Requests[0].Number
+	cut.Open = uint32(len(h.Children(view, cut.Request, math.MaxInt)))
+	for n := turn; n <= h.Turns; n++ {
+		for _, r := range h.Decisions(view, n).Requests {
+			if len(r.Call) > 0 {
 				cut.Children++
 			}
 		}
@@ -103,7 +123,7 @@ func cancelledAfter(view kv.View, h *journal.Head, cut journal.Cut) bool {
 // trialTurn returns the turn at the cut as it was first leased.
 func trialTurn(view kv.View, h *journal.Head) *messages.Turn {
 	t, _ := h.Turn(view, h.Rewind.Turn)
-	t.Requests, t.Deadline, t.More, t.Line, t.Attempt = nil, 0, false, "", 0
+	t.Requests, t.Deadline, t.More, t.Line, t.Attempt, t.Patches = nil, 0, false, "", 0, nil
 	return t
 }
 
@@ -112,6 +132,8 @@ func trialFailure(view kv.View, h *journal.Head, c *messages.Complete) string {
 	switch {
 	case cancelledAfter(view, h, h.Rewind.Cut):
 		return reasonCancelling
+	case h.Rewind.Guarded && keptChild(view, h, h.Rewind.Cut) != nil && compensated(view, h, h.Rewind.Cut):
+		return reasonCompensated
 	case c.Outcome == messages.Outcome_EXCEPTION: // a broken fix must not fail every call that it is applied to
 		return fmt.Sprintf("turn %d: the call would fail with %s: %s", h.Rewind.Turn, c.Failure.GetType(), c.Failure.GetMessage())
 	}

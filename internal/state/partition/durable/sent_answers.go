@@ -118,7 +118,7 @@ func Answer(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.
 
 func route(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(m.Workflow)
-	place, ok := call.Find(ctx.Tx, id)
+	place, ok := latestRepair(ctx, id)
 	if !ok {
 		return nil, retention.Missing(ctx.Tx, "answer", id)
 	}

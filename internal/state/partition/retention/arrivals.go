@@ -61,5 +61,5 @@ func ClearArrivals(ctx *apply.Context, budget int) (done int) {
 func dropArrival(ctx *apply.Context, a *messages.Arrival, state messages.CallState, ended int64) {
 	gate.Drop(ctx.Tx, a)
 	values.DropNames(ctx, gate.References(a))
-	remember(ctx, call.Dropped{First: messages.CallIDFrom(a.Id), Count: 1, State: state, Content: a.Content, Ended: ended}, messages.ScopeOf(a.Socket, a.Owner))
+	remember(ctx, call.Dropped{First: messages.CallIDFrom(a.Id), Count: 1, State: state, Content: a.Content, Ended: ended}, messages.ScopeOf(a.Socket, a.Owner), repairTie{})
 }

@@ -18,12 +18,12 @@ func Remembered(ctx *apply.Context, first messages.CallID, count int) (call.Drop
 }
 
 // remember retains the IDs of dropped calls until the deduplication window ends.
-func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope) {
+func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope, tie repairTie) {
 	if call.IsErased(d.Content) {
 		d.Ended = ctx.Now // so that reads can report the erasure of an old call too
 	}
-	until := d.Ended + apply.Remembered.Microseconds()
-	if ForgetTimer(ctx.Gaps(), until).At <= ctx.Now && mayForget(ctx, d.First, d.Ended) {
+	until := d.Ended + apply.Remembered.Microseconds() + tie.extra
+	if ForgetTimer(ctx.Gaps(), until).At <= ctx.Now && mayForget(ctx, d.First, d.Ended) && !tie.original {
 		ctx.Partition.Forgot(d.First, d.Ended)
 		return
 	}
@@ -31,6 +31,9 @@ func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope) {
 		d.Scope = scope
 	}
 	dedup.Keep(ctx.Tx, d, until)
+	if tie.original {
+		dedup.Entry{ID: d.First, Until: until, Repaired: true}.Postpone(ctx.Tx, until)
+	}
 	ctx.Partition.Remembered++
 	forgetAt(ctx, until)
 }
@@ -72,7 +75,7 @@ func Forget(ctx *apply.Context, budget int) int {
 		forgetAt(ctx, next)
 	}
 	for _, e := range due {
-		if !mayForget(ctx, e.ID, e.Until-window) {
+		if !mayForget(ctx, e.ID, e.Until-window) || e.Repaired && LatestRepair(ctx.Tx, e.ID) != e.ID {
 			e.Postpone(ctx.Tx, ctx.Now+window)
 			forgetAt(ctx, ctx.Now+window)
 			continue

@@ -301,7 +301,7 @@ func dropCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, block *cal
 		workflow.Forget(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq)
 	}
 	if forgotten, whole := call.Drop(ctx.Tx, rec, block); whole {
-		remember(ctx, forgotten, messages.ScopeOf(k.ID, owner))
+		remember(ctx, forgotten, messages.ScopeOf(k.ID, owner), tieOf(ctx, k, rec))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // Keys:
 //
 //	R/i/ id(16)            count, state, scope(8) if the state has the bit scoped, content: the calls from id on
-//	R/o/ until(8) id(16)   empty: until when it is remembered
+//	R/o/ until(8) id(16)   until when it is remembered; empty, or 1 if a repair has rerun the call
 const (
 	ids   = "R/i/"
 	order = "R/o/"
@@ -87,19 +87,20 @@ func read(first messages.CallID, value []byte) call.Dropped {
 
 // Entry is a remembered ID with the time that Keep was given.
 type Entry struct {
-	ID    messages.CallID
-	Until int64
+	ID       messages.CallID
+	Until    int64
+	Repaired bool // the ID leads to a rerun
 }
 
 // Due returns up to limit of the first entries from a time on for which due is true. next is the
 // time of the following entry, or 0 if there is none.
 func Due(view kv.View, from int64, limit int, due func(until int64) bool) (some []Entry, next int64) {
-	for k := range view.Scan(binary.BigEndian.AppendUint64([]byte(order), uint64(from)), kv.PrefixEnd([]byte(order))) {
+	for k, value := range view.Scan(binary.BigEndian.AppendUint64([]byte(order), uint64(from)), kv.PrefixEnd([]byte(order))) {
 		until := int64(binary.BigEndian.Uint64(k[len(order):]))
 		if len(some) == limit || !due(until) {
 			return some, until
 		}
-		some = append(some, Entry{messages.CallIDFrom(k[len(order)+8:]), until})
+		some = append(some, Entry{messages.CallIDFrom(k[len(order)+8:]), until, len(value) > 0})
 	}
 	return some, 0
 }
@@ -113,7 +114,11 @@ func (e Entry) Forget(tx kv.Tx) {
 // Postpone gives an entry a later time.
 func (e Entry) Postpone(tx kv.Tx, until int64) {
 	tx.Delete(orderKey(e.Until, e.ID))
-	tx.Set(orderKey(until, e.ID), []byte{})
+	value := []byte{}
+	if e.Repaired {
+		value = []byte{1}
+	}
+	tx.Set(orderKey(until, e.ID), value)
 }
 
 // Count gives how many entries are remembered, by id and by time.

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"iter"
 
+	"google.golang.org/protobuf/encoding/protowire"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
@@ -48,7 +50,7 @@ func (h *Head) AddInput(tx kv.Tx, in *messages.TurnInput) {
 	h.Inputs++
 	in.Number = h.Inputs
 	value := encode(nil, in)
-	h.Size += uint64(len(value))
+	h.Size += uint64(countedSize(in, value))
 	tx.Set(h.key(inputEntry, in.Number), value)
 	if in.Kind == messages.InputKind_INPUT_EVENT {
 		tx.Set(h.key(eventEntry, in.Number), []byte(in.Event))
@@ -70,10 +72,21 @@ func (h *Head) PendingEvents(view kv.View) iter.Seq2[uint32, string] {
 	}
 }
 
-// Input returns an input and its stored size.
+// countedSize returns what an encoded input counts toward the journal's size. The commit is exempt, so that
+// a function reaches the limit no sooner than it did before commits were recorded.
+func countedSize(in *messages.TurnInput, value []byte) int {
+	if in.Commit == "" {
+		return len(value)
+	}
+	const tagSize = 2
+	return len(value) - tagSize - protowire.SizeBytes(len(in.Commit))
+}
+
+// Input returns an input and what it counts toward the journal's size.
 func (h *Head) Input(view kv.View, n uint32) (in *messages.TurnInput, size int) {
 	value := h.must(view, inputEntry, n)
-	return decode(value, new(messages.TurnInput)), len(value)
+	in = decode(value, new(messages.TurnInput))
+	return in, countedSize(in, value)
 }
 
 // InputsAfter returns the inputs after one number, up to and including another.

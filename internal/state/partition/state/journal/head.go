@@ -132,6 +132,9 @@ const hasClaim = 1 << 9
 // hasRewind is the stored flag of a head that contains Head.Rewind.
 const hasRewind = 1 << 10
 
+// hasGuard is the stored flag for Rewind.Guarded.
+const hasGuard = 1 << 11
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -160,6 +163,9 @@ func (h *Head) Save(tx kv.Tx) {
 	}
 	if h.Rewind != (Rewind{}) {
 		flags |= hasRewind
+	}
+	if h.Rewind.Guarded {
+		flags |= hasGuard
 	}
 	b := binary.AppendUvarint(make([]byte, 0, 128), flags)
 	for _, n := range h.counters() {
@@ -225,6 +231,7 @@ func readHead(seq uint64, value []byte) *Head {
 	}
 	if flags&hasRewind != 0 {
 		h.Rewind = readRewind(&r)
+		h.Rewind.Guarded = flags&hasGuard != 0
 	}
 	if r.More() {
 		h.RerunOf, h.Again = messages.CallIDFrom(r.Bytes(16)), messages.CallIDFrom(r.Bytes(16))

@@ -17,6 +17,7 @@ type Rewind struct {
 
 	Stopping uint32 // cancelled children that have not ended; 0 until the replay has succeeded
 	Done     bool
+	Guarded  bool // a repair requested it, and it fails if the call compensates meanwhile
 }
 
 // Cut describes the part of a journal that a rewind removes. It is zero if there is none.

@@ -1,0 +1,210 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
+	"github.com/elasticcode/flow/messages"
+)
+
+// repairBatch is the number of calls in one request. Their rewinds share the timeout.
+const repairBatch = 100
+
+// repairer implements `workflow upgrade --ran`.
+type repairer struct {
+	*rewinder
+	step, code string
+}
+
+// newRepairer parses the value of --ran. A step's name can contain "=", but a label cannot.
+func newRepairer(cmd *cobra.Command, r *rewinder) (*repairer, error) {
+	at := strings.LastIndexByte(r.ran, '=')
+	if at < 1 || at == len(r.ran)-1 {
+		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--ran needs STEP=CODE, where CODE is a release label, a version or a commit").
+			WithHint("for example, --ran shop.price=1.4")
+	}
+	return &repairer{r, r.ran[:at], r.ran[at+1:]}, nil
+}
+
+// send repairs calls in batches, and returns the results of the affected calls that it has reached.
+func (r *repairer) send(ctx context.Context, net *client.Client, ids []string, dryRun, named bool) (affected []*messages.RepairedCall, err error) {
+	for batch := range slices.Chunk(ids, repairBatch) {
+		results, err := net.RepairCalls(ctx, &messages.RepairCallsRequest{Ids: batch, Step: r.step, Code: r.code, From: r.from,
+			AllowCompensated: named, DryRun: dryRun, Timeout: r.timeout.Value.Milliseconds()})
+		if err != nil {
+			return affected, err
+		}
+		affected = append(affected, slices.DeleteFunc(results, func(c *messages.RepairedCall) bool { return c.Outcome == messages.CallRepair_CALL_REPAIR_UNAFFECTED })...)
+	}
+	return affected, nil
+}
+
+func (r *repairer) one(ctx context.Context, net *client.Client, id string) error {
+	results, err := r.send(ctx, net, []string{id}, r.dryRun, true)
+	if err != nil {
+		return err
+	}
+	if len(results) == 1 && results[0].Outcome == messages.CallRepair_CALL_REPAIR_DENIED {
+		return messages.Errorf(messages.Denied, "repair", "call "+id, "%s", results[0].Reason)
+	}
+	return r.report(results)
+}
+
+// many repairs the matching calls. It plans first, so that only the calls that the user has confirmed change.
+func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Query) error {
+	ctx := cmd.Context()
+	var planned []*messages.RepairedCall
+	wanted.Durable = true
+	err := calls.ForEachMatch(ctx, r.c, net, wanted, func(page []*messages.CallInfo) error {
+		var ids []string
+		for _, call := range page {
+			if call.Kind.Durable() {
+				ids = append(ids, call.Id)
+			}
+		}
+		affected, err := r.send(ctx, net, ids, true, false)
+		planned = append(planned, affected...)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var selected []string
+	var skipped []*messages.RepairedCall
+	for _, call := range slices.Backward(planned) { // oldest first
+		if call.Plan != nil {
+			selected = append(selected, call.Id)
+		} else {
+			skipped = append(skipped, call)
+		}
+	}
+	if r.dryRun || len(selected) == 0 {
+		return r.report(planned)
+	}
+	if err := r.c.Confirm(cmd, r.yes, repairSummary(planned, true)); err != nil {
+		return err
+	}
+	done, err := r.send(ctx, net, selected, false, false)
+	if err != nil {
+		r.c.Notef("%s The repair stopped early. It is safe to repeat the command.", repairSummary(done, false))
+		return err
+	}
+	return r.report(append(done, skipped...))
+}
+
+// report lists the affected calls, and returns an error if some of them still need a repair.
+func (r *repairer) report(results []*messages.RepairedCall) error {
+	if err := r.list(results); err != nil {
+		return err
+	}
+	if len(results) == 0 {
+		r.c.Notef("no selected call ran %s on %s; `flowcli workflow show ID` lists the steps of a call", r.step, r.code)
+		return nil
+	}
+	r.c.Notef("%s", repairSummary(results, r.dryRun))
+	counts, from := countOutcomes(results), ""
+	for _, call := range results {
+		from = cmp.Or(from, call.From)
+	}
+	if counts[messages.CallRepair_CALL_REPAIR_CURRENT] > 0 {
+		r.c.Notef("%s is still the current code, so unfinished calls were skipped; deploy the fix, and repeat the command", r.code)
+	}
+	if counts[messages.CallRepair_CALL_REPAIR_PINNED] > 0 {
+		r.c.Notef("to move the calls that have not reached %s to the current code, repeat the command without --ran and --from", r.step)
+	}
+	left := counts[messages.CallRepair_CALL_REPAIR_FAILED] + counts[messages.CallRepair_CALL_REPAIR_COMPENSATED]
+	if r.dryRun || left == 0 {
+		return nil
+	}
+	failure := messages.Errorf(messages.Conflict, "repair", "calls", "%s could not be repaired", view.Counted(left, "call"))
+	if from != "" {
+		return failure.WithHint("to repeat the work that a compensation may have undone, run `flowcli workflow upgrade` again with --from %s; to keep that work, name a call's ID", from)
+	}
+	return failure.WithHint("fix the cause, and repeat the command")
+}
+
+func (r *repairer) list(results []*messages.RepairedCall) error {
+	documents, rows := []document.Object{}, [][]string{}
+	for _, call := range results {
+		outcome := strings.ToLower(strings.TrimPrefix(call.Outcome.String(), "CALL_REPAIR_"))
+		if r.dryRun && call.Plan != nil {
+			call.Rerun = "" // it does not exist yet
+		}
+		documents = append(documents, document.Object{{Name: "id", Value: call.Id}, {Name: "outcome", Value: outcome}, {Name: "turn", Value: call.Plan.GetTurn()},
+			{Name: "children", Value: call.Plan.GetChildren()}, {Name: "rerun", Value: document.OrNull(call.Rerun)}, {Name: "from", Value: document.OrNull(call.From)},
+			{Name: "reason", Value: document.OrNull(call.Reason)}})
+		rows = append(rows, []string{call.Id, outcome, repairDetail(call)})
+	}
+	switch {
+	case r.c.Structured():
+		return r.c.WriteList(documents, document.Object{{Name: "calls", Value: documents}})
+	case len(rows) == 0:
+		return nil
+	}
+	return r.c.WriteTable([]string{"ID", "Outcome", "Detail"}, rows)
+}
+
+func repairDetail(call *messages.RepairedCall) string {
+	switch {
+	case call.Plan != nil && call.Rerun != "":
+		return fmt.Sprintf("from turn %d, as %s", call.Plan.Turn, call.Rerun)
+	case call.Plan != nil:
+		return fmt.Sprintf("from turn %d", call.Plan.Turn)
+	case call.From != "":
+		return "needs --from " + call.From
+	}
+	return cmp.Or(call.Reason, call.Rerun)
+}
+
+func countOutcomes(results []*messages.RepairedCall) map[messages.CallRepair]int64 {
+	counts := map[messages.CallRepair]int64{}
+	for _, call := range results {
+		counts[call.Outcome]++
+	}
+	return counts
+}
+
+// repairSummary counts the calls by outcome, in one or two sentences.
+func repairSummary(results []*messages.RepairedCall, forecast bool) string {
+	counts, children := countOutcomes(results), int64(0)
+	for _, call := range results {
+		children += int64(call.Plan.GetChildren())
+	}
+	format := "%s rewound and %d rerun, which repeats %s."
+	if forecast {
+		format = "%s would be rewound and %d rerun, which repeats %s."
+	}
+	text := fmt.Sprintf(format, view.Counted(counts[messages.CallRepair_CALL_REPAIR_REWOUND], "call"), counts[messages.CallRepair_CALL_REPAIR_RERUN], view.Counted(children, "child call"))
+	var skipped []string
+	for _, skip := range []struct {
+		outcome messages.CallRepair
+		reason  string
+	}{
+		{messages.CallRepair_CALL_REPAIR_HAS_RERUN, "already rerun"},
+		{messages.CallRepair_CALL_REPAIR_CURRENT, "on the current code"},
+		{messages.CallRepair_CALL_REPAIR_PINNED, "before the step"},
+		{messages.CallRepair_CALL_REPAIR_ENDED, "finished or cancelled"},
+		{messages.CallRepair_CALL_REPAIR_CHILD, "failed as children"},
+		{messages.CallRepair_CALL_REPAIR_UNKNOWN, "with unknown code"},
+		{messages.CallRepair_CALL_REPAIR_COMPENSATED, "compensated"},
+		{messages.CallRepair_CALL_REPAIR_DENIED, "without permission"},
+		{messages.CallRepair_CALL_REPAIR_FAILED, "with an error"},
+	} {
+		if n := counts[skip.outcome]; n > 0 {
+			skipped = append(skipped, fmt.Sprintf("%d %s", n, skip.reason))
+		}
+	}
+	if len(skipped) > 0 {
+		text += " Skipped: " + strings.Join(skipped, ", ") + "."
+	}
+	return text
+}
