@@ -268,14 +268,15 @@ func (b *builder) finish(m *prepared) {
 		if m.tried != nil && m.tried.loaded.Manifest != nil {
 			e.manifest = m.tried.loaded.Manifest
 			e.manifest.Revision = e.processor.AppRevision()
-			for _, f := range e.manifest.Functions {
+			functions := slices.Concat(e.manifest.Functions, e.manifest.Undeclared.GetFunctions())
+			for _, f := range functions {
 				// A Go program has no table, so its manifest declares the concurrency.
 				e.environment.Concurrency = cmp.Or(e.environment.Concurrency, int(f.NodeConcurrency))
 				f.Edition, f.NodeConcurrency = e.environment.Edition, int32(e.environment.Concurrency)
 			}
 			if e.environment.Language == messages.Python {
-				e.environment.Functions = withLazyParameters(e.manifest.Functions)
-				e.environment.FixedHashes = e.environment.FixedHashes && slices.ContainsFunc(e.manifest.Functions, isDurable)
+				e.environment.Functions = withLazyParameters(functions)
+				e.environment.FixedHashes = e.environment.FixedHashes && slices.ContainsFunc(functions, isDurable)
 			}
 		}
 		return

@@ -51,8 +51,8 @@ type (
 )
 
 // nextTick says which tick of a schedule is the next. A tick is missed when
-// nobody led at its time, or the leader was stuck: those are skipped, or one call
-// is made for all.
+// nobody led at its time, the leader was stuck, or the schedule was suspended: those are
+// skipped, or one call is made for all.
 //
 // After a leader whose clock was ahead the last tick lies in the future. What that clock had leapt
 // over comes at its time; what it had taken early does not come again.
@@ -61,7 +61,7 @@ func nextTick(calendar Calendar, state *messages.ScheduleState, began, now int64
 	if state.Since > now+differ {
 		return dueTick{state: state, at: now}, true
 	}
-	there := max(began, now-stuckAfter.Microseconds()) // ticks before are missed
+	there := max(began, min(state.Resumed, now), now-stuckAfter.Microseconds()) // ticks before are missed
 	for _, free := range append(slices.Clip(state.Leaps), &messages.Leap{After: state.Last, Before: math.MaxInt64}) {
 		if free.Before <= now {
 			continue
@@ -108,7 +108,7 @@ func (l *leader) scheduled(state *messages.ScheduleState) {
 // plan chooses the next tick of a schedule. While a tick is pending, no other is proposed.
 func (l *leader) plan(state *messages.ScheduleState, pending bool) {
 	l.schedules.checked = max(l.schedules.checked, time.Now().UnixMicro())
-	tick, ok := dueTick{}, state.Schedule.GetOn()
+	tick, ok := dueTick{}, state.Schedule.GetOn() && !state.Schedule.Suspended
 	if ok {
 		tick, ok = nextTick(l.config.Calendar, state, l.schedules.began, time.Now().UnixMicro())
 	}
@@ -197,7 +197,7 @@ func (l *leader) tickTaken(c actor.Context, m *tickTaken) {
 	if tick == nil {
 		return
 	}
-	if m.err == nil && m.refused == nil && m.tick.Missed > 0 {
+	if m.err == nil && m.refused == nil && m.tick.Missed > 0 && tick.state.Resumed <= m.tick.Nominal {
 		l.system.Log.Warn("schedule ticks were missed while the partition had no leader", "partition", l.config.ID, "socket", tick.state.Name, "missed", m.tick.Missed)
 	}
 	state := tick.state

@@ -36,3 +36,16 @@ func TestNextTickByPolicy(t *testing.T) {
 		})
 	}
 }
+
+func TestResumedScheduleMakesUpOneTick(t *testing.T) {
+	const now = 100*second + second/2
+	state := &messages.ScheduleState{Schedule: &messages.Schedule{Interval: second, On: true, Missed: "run_once"}, Last: 95 * second, Resumed: now}
+	tick, _ := nextTick(actorstest.Calendar{}, state, 50*second, now)
+	if tick.nominal != 100*second || !tick.catchUp {
+		t.Errorf("the first tick is %+v", tick)
+	}
+	state.Last = tick.nominal
+	if tick, _ = nextTick(actorstest.Calendar{}, state, 50*second, now); tick.nominal != 101*second || tick.catchUp {
+		t.Errorf("the second tick is %+v", tick)
+	}
+}

@@ -23,9 +23,13 @@ func serveDemand(g *guard.Guard, stored *metrics.Service, mapper *rpc.ErrorMappe
 	return func(w http.ResponseWriter, r *http.Request) {
 		var amounts map[string]float64
 		err := g.Allow(r.Context(), procedure, &messages.GetDemandRequest{})
-		if name := r.URL.Query().Get("processor"); err == nil && name != "" {
-			amounts, err = stored.ProcessorDemand(r.Context(), name)
-		} else if err == nil {
+		switch name, queue := r.URL.Query().Get("processor"), r.URL.Query().Get("queue"); {
+		case err != nil:
+		case name != "":
+			amounts, err = stored.ProcessorDemand(r.Context(), name, queue)
+		case queue != "":
+			err = messages.Errorf(messages.Invalid, "get demand of", "queue "+queue, "the parameter queue requires the parameter processor")
+		default:
 			amounts, err = stored.SchedulerDemand(r.Context(), r.PathValue("scheduler"))
 		}
 		if err != nil {

@@ -3,6 +3,7 @@ package code
 import (
 	"cmp"
 	"context"
+	"debug/buildinfo"
 	"fmt"
 	"os"
 	"os/exec"
@@ -54,10 +55,27 @@ func Installed(ctx context.Context, dir, kind, target, interpreter string) (*Ins
 	return installedPython(ctx, dir, p)
 }
 
-// Name returns the default name of the app's processor.
-func (a *InstalledApp) Name() string {
+// Name returns the default name of the app's processor, and whether the project's table has chosen it.
+func (a *InstalledApp) Name() (name string, chosen bool) {
 	table, _ := tables.At(readerOf(a.Dir), ".") // an invalid table names nothing
-	return cmp.Or(tables.ProcessorName(table, a.Module), AppName(a.App, a.Module))
+	name = tables.ProcessorName(table, a.Module)
+	return cmp.Or(name, AppName(a.App, a.Module)), name != ""
+}
+
+// Project returns the Go main package, the name in pyproject.toml or package.json, or else the folder.
+func (a *InstalledApp) Project() string {
+	name := ""
+	switch a.App {
+	case messages.AppGo:
+		if info, err := buildinfo.ReadFile(a.Interpreter); err == nil && info.Path != "command-line-arguments" {
+			name = info.Path
+		}
+	case messages.AppNodeJS:
+		name = tables.PackageName(readerOf(a.Dir), tables.PackageJSON)
+	default:
+		name = tables.PackageName(readerOf(a.Dir), tables.Pyproject)
+	}
+	return cmp.Or(name, filepath.Base(a.Dir))
 }
 
 func readerOf(dir string) tables.Reader {

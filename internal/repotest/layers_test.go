@@ -28,7 +28,7 @@ var layers = []layer{
 
 	// Every replica computes these. See TestPurePackagesArePure.
 	{name: "codec", folders: "internal/state/partition/state/codec", imports: "messages kv"},
-	{name: "records", folders: "internal/state/outbox internal/state/storedtext internal/state/partition/state/gap", imports: "messages kv plant codec"},
+	{name: "records", folders: "internal/state/outbox internal/state/queueroute internal/state/storedtext internal/state/partition/state/gap", imports: "messages kv plant codec"},
 	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records"},
 
 	// Servers and clients share these libraries.

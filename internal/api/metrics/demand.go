@@ -3,7 +3,9 @@ package metrics
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -58,8 +60,9 @@ func (s *Service) SchedulerDemand(ctx context.Context, name string) (map[string]
 	return completeDemand("scheduler "+name, pools, i)
 }
 
-// ProcessorDemand is like SchedulerDemand for one processor.
-func (s *Service) ProcessorDemand(ctx context.Context, name string) (map[string]float64, error) {
+// ProcessorDemand is like SchedulerDemand for one processor. If queues is not empty, it counts only
+// those comma-separated Celery queues.
+func (s *Service) ProcessorDemand(ctx context.Context, name, queues string) (map[string]float64, error) {
 	report, err := s.latestDemand(ctx, func(view kv.View) error {
 		o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name)
 		if seen := s.guard.Seen(ctx, view); !ok || seen != nil && !seen(o) {
@@ -74,7 +77,26 @@ func (s *Service) ProcessorDemand(ctx context.Context, name string) (map[string]
 	all := report.GetProcessors()
 	// The report of an older release has no demand for processors.
 	i := slices.IndexFunc(all, func(d *messages.ProcessorDemand) bool { return d.Processor == name && d.Demand != nil })
-	return completeDemand("processor "+name, all, i)
+	amounts, err := completeDemand("processor "+name, all, i)
+	if err != nil || queues == "" {
+		return amounts, err
+	}
+	return demandOfQueues(all[i], queues)
+}
+
+func demandOfQueues(p *messages.ProcessorDemand, queues string) (map[string]float64, error) {
+	amounts := map[string]float64{}
+	for _, queue := range slices.Compact(slices.Sorted(strings.SplitSeq(queues, ","))) {
+		i := slices.IndexFunc(p.Queues, func(d *messages.QueueDemand) bool { return d.Queue == queue })
+		if i < 0 {
+			return nil, messages.Errorf(messages.NotFound, gettingDemand+" of", "processor "+p.Processor, "no external node of the processor has run the Celery queue %q", queue).
+				WithHint("start one node with: flow-node worker -Q %s", queue)
+		}
+		for resource, amount := range p.Queues[i].Demand {
+			amounts[resource] = math.Round((amounts[resource]+amount)*1000) / 1000
+		}
+	}
+	return amounts, nil
 }
 
 type measuredDemand interface {

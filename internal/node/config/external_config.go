@@ -5,7 +5,6 @@ package config
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -148,19 +147,16 @@ func (c *Config) findApp(ctx context.Context, o ExternalOptions) error {
 	if o.CeleryFlag != "" && app.App != messages.AppCelery {
 		return errors.New(o.CeleryFlag + " requires a Celery application")
 	}
-	// The same files have other sockets under another target or other options.
-	identity := fmt.Appendf(app.Hash, "%q %q %q %d", app.App, app.Module, o.AppOptions, app.Edition)
-	if app.Concurrency > 0 { // the table's key is part of the version, but the flag is not
-		identity = fmt.Appendf(identity, " %d", app.Concurrency)
-	}
-	hash := sha256.Sum256(identity)
-	if app.Commit, err = messages.NewVersion(o.Release, hash[:]); err != nil {
+	name, chosen := app.Name()
+	// The table's key concurrency is part of the version, but the flag is not.
+	e := &messages.ExternalCode{Processor: cmp.Or(o.Processor, name), App: app.App, Module: app.Module, AppOptions: o.AppOptions, PinnedOnly: o.PinnedOnly,
+		Source:  &messages.VersionSource{Hash: app.Hash, Edition: app.Edition, Concurrency: int32(app.Concurrency)},
+		Project: app.Project(), DefaultName: o.Processor == "" && !chosen}
+	if e.Version, err = e.VersionWith(o.Release, o.AppOptions); err != nil {
 		return fmt.Errorf("--release: %w", err)
 	}
-	app.AppOptions, app.Concurrency = o.AppOptions, cmp.Or(o.Concurrency, app.Concurrency)
-	c.Installed = &Installation{Environment: app.Environment, Arguments: o.Arguments, MaxCalls: int64(o.MaxCalls)}
-	c.External = &messages.ExternalCode{Processor: cmp.Or(o.Processor, app.Name()), Version: app.Commit,
-		App: app.App, Module: app.Module, AppOptions: o.AppOptions, PinnedOnly: o.PinnedOnly}
+	app.Commit, app.AppOptions, app.Concurrency = e.Version, o.AppOptions, cmp.Or(o.Concurrency, app.Concurrency)
+	c.External, c.Installed = e, &Installation{Environment: app.Environment, Arguments: o.Arguments, MaxCalls: int64(o.MaxCalls)}
 	return nil
 }
 

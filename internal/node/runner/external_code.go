@@ -65,6 +65,9 @@ type installedSource struct{ *config.Installation }
 // Prepare returns the app with a processor's settings. The node's own variables take precedence.
 func (i installedSource) Prepare(_ context.Context, p *messages.Processor, _ func(string)) (messages.Environment, error) {
 	e := i.Environment
+	if label, _, _ := strings.Cut(e.Commit, "~"); e.App == messages.AppCelery && strings.HasPrefix(p.ResolvedCommit, label+"~") {
+		e.Commit = p.ResolvedCommit // the network decides whether the hash covers -Q and --beat
+	}
 	if p.ResolvedCommit != e.Commit {
 		return messages.Environment{}, messages.Errorf(messages.NotFound, "prepare", p.ResolvedCommit, "this external node has only version %s", e.Commit)
 	}

@@ -27,7 +27,7 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 	if err := protojson.Unmarshal([]byte(text), reported); err != nil {
 		return nil, fmt.Errorf("the app has an invalid setting: %w", err)
 	}
-	m := &messages.Manifest{Functions: reported.Functions, Sockets: reported.Sockets}
+	m := withUndeclared(reported)
 	if err := setting.Resolve(m); err != nil {
 		return nil, err
 	}
@@ -42,7 +42,16 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 			f.InputSchema = ""
 		}
 	}
-	return completeManifest(m, reported.Warnings, masked)
+	m, err := completeManifest(&messages.Manifest{Functions: reported.Functions, Sockets: reported.Sockets}, reported.Warnings, masked)
+	if err == nil && reported.Undeclared != nil {
+		m.Undeclared = &messages.Manifest{Functions: reported.Undeclared.Functions, Sockets: reported.Undeclared.Sockets}
+	}
+	return m, err
+}
+
+// withUndeclared returns all functions and sockets of a manifest. It does not copy them.
+func withUndeclared(m *messages.Manifest) *messages.Manifest {
+	return &messages.Manifest{Functions: slices.Concat(m.Functions, m.Undeclared.GetFunctions()), Sockets: slices.Concat(m.Sockets, m.Undeclared.GetSockets())}
 }
 
 // completeManifest adds a manifest's digest and warnings.
@@ -86,5 +95,5 @@ func CheckReportedManifest(m *messages.Manifest) error {
 	if len(m.Warnings) > maxWarnings || len(m.Digest) > messages.MaxName || slices.ContainsFunc(m.Warnings, func(w string) bool { return utf8.RuneCountInString(w) > maxWarning }) {
 		return errors.New("internal error: a worker node reported a task list with too many warnings or an oversized field")
 	}
-	return checkManifest(&messages.Manifest{Functions: m.Functions, Sockets: m.Sockets})
+	return checkManifest(withUndeclared(m))
 }

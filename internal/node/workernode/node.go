@@ -177,7 +177,11 @@ func (w *workerNode) open(ctx context.Context, c *shutdown.Closers, level uint32
 		peers = "tunnels to " + strings.Join(w.config.Join, " or ")
 	}
 	if e := w.config.External; e != nil {
-		w.say("external node with version %s, probes on http://%s, %s", e.Version, config.Address(w.config.Bind, port), peers)
+		version := e.Version
+		if len(e.AppOptions) > 0 { // only the network knows whether the hash covers them
+			version, _, _ = strings.Cut(version, "~")
+		}
+		w.say("external node with version %s, probes on http://%s, %s", version, config.Address(w.config.Bind, port), peers)
 		return nil
 	}
 	w.say("worker node with its API on http://%s, %s, data in %s", w.info.ApiAddress, peers, w.place.Path)

@@ -20,6 +20,15 @@ func (k checker) versions() error {
 				return fmt.Errorf("processor %s uses the unknown version %s", o.Name, version)
 			}
 		}
+		digests := []string{s.Schedules}
+		for _, node := range s.countNodes(k.view).up {
+			digests = append(digests, declarationOf(node).GetSettings(), declarationOf(node).GetSchedules())
+		}
+		for _, digest := range digests {
+			if _, ok := k.view.Get(partKey(id, digest)); digest != "" && !ok {
+				return fmt.Errorf("processor %s lacks the declaration %s", o.Name, digest)
+			}
+		}
 		for _, v := range s.Versions {
 			if manifests++; storedManifest(k.view, id, v).Revision != v.Revision {
 				return fmt.Errorf("version %s of processor %s lacks its manifest", v.Code.Commit, o.Name)

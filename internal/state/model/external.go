@@ -137,4 +137,8 @@ func (c *change) deleteExternal(o *messages.Object) {
 		c.Delete(manifestKey(o.Id, v))
 	}
 	c.dropRecord(path(versionLists, o.Id))
+	c.dropRecord(path(queueRoutings, o.Id))
+	for _, digest := range keysBelow(c, partKey(o.Id, "")) {
+		c.Delete(partKey(o.Id, digest))
+	}
 }

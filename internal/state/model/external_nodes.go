@@ -43,8 +43,9 @@ func (c *change) externalCode(op string, info *messages.NodeInfo, known *message
 		}
 		id = o.Id
 	}
-	return &messages.ExternalCode{Processor: id, Version: e.Version, App: e.App, Module: e.Module, AppOptions: e.AppOptions, PinnedOnly: e.PinnedOnly,
-		InProcess: e.InProcess && FeatureLevel(c) >= messages.LevelEmbeddedServers}, nil
+	stored := &messages.ExternalCode{Processor: id, Version: e.Version, App: e.App, Module: e.Module, AppOptions: e.AppOptions, PinnedOnly: e.PinnedOnly,
+		InProcess: e.InProcess && FeatureLevel(c) >= messages.LevelEmbeddedServers}
+	return withIdentity(c, stored, e, token != nil), nil
 }
 
 func isAppKind(kind string) bool {
@@ -94,11 +95,14 @@ func asSeenBy(view kv.View, node *messages.Object) *messages.Object {
 	current := servingCode(p).Commit == e.Version
 	// An agent opens spare slots only for proven code.
 	p.Proven = wantedSlots(o) > 0 && newFitter(view).canServe(node, o) && (!current || !e.PinnedOnly)
-	if !current {
+	if !current || nodesDiffer(view, o.Id) {
 		p.Strategy = placement.Balanced // a packed processor would get no spare slots
 	}
 	putVersion(p, codeOfNode(view, e))
 	p.External, p.Apart, p.CanaryRun, p.ManifestRevision, o.Message = true, false, nil, e.Revision, ""
+	if mustReportAgain(view, e) {
+		p.ManifestRevision = 0
+	}
 	return o
 }
 

@@ -35,6 +35,8 @@ import (
 //	m/indexes/ id                  the indexes of a processor's actor classes, as a ConfigureIndexes
 //	m/versions/ id                 the versions that a processor's external nodes have brought
 //	m/manifests/ id / version      the manifest of such a version
+//	m/parts/ id / digest           settings or Celery schedules that an external node declares
+//	m/routing/ id                  the nodes that run each Celery queue of an external processor
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear
 //	m/ix/d/ id / state(3) name     the id of a deployment of a processor
 //	m/ix/p/ id                     how many slots of a processor are placed: a number(8)
@@ -102,6 +104,12 @@ const (
 const (
 	versionLists     = "m/versions/"
 	versionManifests = "m/manifests/"
+)
+
+// These keys exist from LevelNodeQueues on.
+const (
+	declaredParts = "m/parts/"
+	queueRoutings = "m/routing/"
 )
 
 // buildProblems exists from LevelStoredCode on.

@@ -80,11 +80,14 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	if !knowsNodeConcurrency(c) && m.Level >= messages.LevelConcurrency {
 		c.adoptAlone()
 	}
-	hadIndexes := hasFleet(c)
+	hadIndexes, hadNodeQueues := hasFleet(c), hasNodeQueues(c)
 	o.GetNetwork().FeatureLevel = m.Level
 	c.save(o)
 	if !hadIndexes && hasFleet(c) {
 		c.buildIndexes()
+	}
+	if !hadNodeQueues && hasNodeQueues(c) {
+		c.splitVersions()
 	}
 	for p := messages.Meta + 1; p <= messages.GroupID(o.GetNetwork().Partitions); p++ {
 		c.send(p, &messages.SetFeatureLevel{Level: m.Level})

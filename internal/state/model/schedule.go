@@ -98,6 +98,7 @@ func scheduleOf(view kv.View, o *messages.Object) *messages.Schedule {
 	if m.On && FeatureLevel(view) >= messages.LevelRollouts && load(view, messages.Kind_KIND_TASK, s.Task).GetTask().GetRetired() {
 		m.On = false // the serving code lacks the function
 	}
+	m.Suspended = s.Function == messages.CeleryBeatFunction && storedVersions(view, s.Processor).BeatSuspended
 	switch kind := scheduleType(s); {
 	case kind == byCron:
 		m.Cron = s.Cron

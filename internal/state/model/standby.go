@@ -56,7 +56,7 @@ func standsBy(view kv.View, processor string, node messages.NodeID) bool {
 func PlacedOnly(view kv.View, node messages.NodeID, candidates []*messages.Object) map[string]bool {
 	only := map[string]bool{}
 	for _, o := range candidates {
-		if !standsBy(view, o.Id, node) {
+		if !standsBy(view, o.Id, node) && !nodesDiffer(view, o.Id) {
 			only[o.Id] = true
 		}
 	}

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -17,9 +18,14 @@ func (c *change) chooseVersion(o *messages.Object) (waits bool) {
 		return false
 	}
 	s := readVersions(c, o).countNodes(c)
-	defer c.saveVersions(s)
+	defer func() {
+		c.saveVersions(s)
+		c.saveRouting(s)
+		c.dropUnusedParts(s)
+	}()
 	if !o.GetProcessor().External {
 		s.VacantSince, s.Requested = 0, ""
+		c.suspendBeat(s, false)
 		return false
 	}
 	if s.ready[s.current()] > 0 {
@@ -31,14 +37,21 @@ func (c *change) chooseVersion(o *messages.Object) (waits bool) {
 		s.canary().Rejection = run.Reason
 	}
 	abandoned := s.VacantSince != 0 && (c.now-s.VacantSince >= messages.VersionTimeout.Microseconds() || isOnlyNode(c))
+	before, newSettings, newSchedules := s.current(), c.chooseSettings(s), c.chooseQueues(s, false)
 	for next := s.successor(abandoned); next != nil; next = s.successor(abandoned) {
 		if next.Conflict = reasonOf(c.takeOver(s, next)); next.Conflict == "" {
 			break
 		}
 	}
 	c.chooseCanary(s)
-	if v := s.find(s.current()); v != nil && s.canary() == nil && v.Revision != o.GetProcessor().ManifestRevision {
-		if refusal := c.applyVersion(o, v); refusal != nil {
+	newSchedules = cmp.Or(c.chooseQueues(s, s.current() != before), newSchedules) // the order of the versions may have changed
+	if s.current() == before {
+		c.auditNodes(o, "settings", newSettings)
+		c.auditNodes(o, "schedules", newSchedules)
+	}
+	if v := s.find(s.current()); v != nil && s.canary() == nil && (v.Revision != o.GetProcessor().ManifestRevision || s.Applied != s.composition(v)) {
+		s.Applied = s.composition(v) // a refusal is not tried again until something changes
+		if refusal := c.applyVersion(s, v); refusal != nil {
 			v.Warning, o.GetProcessor().ManifestRevision = reasonOf(refusal), v.Revision
 		}
 		s.Missing = missingFunctions(c, o.Id)
@@ -89,9 +102,12 @@ func (s *versionSet) successor(abandoned bool) *messages.StoredVersion {
 // takeOver makes a version current, or changes nothing.
 func (c *change) takeOver(s *versionSet, v *messages.StoredVersion) *messages.Error {
 	replaced, newer := s.current(), s.isNewer(v)
-	if refusal := c.applyVersion(s.processor, v); refusal != nil {
+	if refusal := c.applyVersion(s, v); refusal != nil {
 		return refusal
 	}
+	s.Applied = s.composition(v)
+	nodes := s.readyNodes(v.Code.Commit)
+	c.auditNodes(s.processor, "version", nodes[len(nodes)-1])
 	p := s.processor.GetProcessor()
 	p.RolledBack = p.RolledBack && s.index(v.Code.Commit) <= s.index(s.Requested)
 	// A version that was rolled back, by a command or by the platform, is not one to return to.
@@ -133,7 +149,7 @@ func (c *change) chooseCanary(s *versionSet) {
 // startVersionCanary reports whether a version has started as a canary. Otherwise its record has the reason.
 func (c *change) startVersionCanary(s *versionSet, v *messages.StoredVersion) bool {
 	o := s.processor
-	m, refusal := c.allowedManifest(o, storedManifest(c, o.Id, v))
+	m, refusal := c.allowedManifest(o, s.manifestOf(c, v))
 	if v.Conflict = reasonOf(refusal); refusal != nil {
 		return false
 	}

@@ -13,10 +13,11 @@ func (c *change) dryRun() *change {
 }
 
 // applyVersion makes a processor's code, tasks and sockets those of a version, or changes nothing.
-func (c *change) applyVersion(o *messages.Object, v *messages.StoredVersion) *messages.Error {
+func (c *change) applyVersion(s *versionSet, v *messages.StoredVersion) *messages.Error {
+	o := s.processor
 	over, fresh := kv.NewOverlay(c.Tx), clone(o)
 	all := &change{Tx: over, index: c.index, now: c.now, together: &together{}}
-	if refusal := all.followVersion(fresh, v, storedManifest(c, o.Id, v)); refusal != nil {
+	if refusal := all.followVersion(fresh, v, s.manifestOf(c, v)); refusal != nil {
 		return refusal
 	}
 	all.together.place = false // the caller is placing slots
@@ -104,6 +105,6 @@ func addVersions(view kv.View, o *messages.Object, to *messages.ConfigureProcess
 	stored := storedVersions(view, o.Id)
 	to.Versions = slices.DeleteFunc(stored.Live, func(version string) bool { return version == to.Commit })
 	if o.GetProcessor().RunsExternally() {
-		to.Missing = stored.Missing
+		to.Missing, to.Routing = stored.Missing, storedRouting(view, o.Id)
 	}
 }

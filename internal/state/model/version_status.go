@@ -22,7 +22,7 @@ func Versions(view kv.View, o *messages.Object) (all []*messages.VersionStatus) 
 	unrecorded := slices.DeleteFunc(slices.Sorted(maps.Keys(s.nodes)), func(version string) bool { return s.find(version) != nil })
 	for _, version := range append(versions, unrecorded...) {
 		v := s.find(version)
-		status := &messages.VersionStatus{Version: version, Nodes: s.nodes[version], Ready: int32(s.ready[version]), Arrived: v.GetArrived(), Warning: v.GetWarning()}
+		status := &messages.VersionStatus{Version: version, Nodes: s.nodes[version], Ready: int32(s.ready[version]), Arrived: v.GetArrived(), Warning: s.warning(v, s.readyNodes(version)...)}
 		status.State, status.Reason = s.state(version)
 		all = append(all, status)
 	}
@@ -96,7 +96,7 @@ func ExternalStatus(view kv.View, node *messages.Object) *messages.ExternalStatu
 	if status.Message = subject + " is " + state; reason != "" {
 		status.Message += ": " + reason
 	}
-	if warning := s.find(e.Version).GetWarning(); warning != "" {
+	if warning := s.warning(s.find(e.Version), node); warning != "" {
 		status.Message += "; warning: " + warning
 	}
 	return status

@@ -2,6 +2,7 @@ package model
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -15,6 +16,8 @@ type versionSet struct {
 	processor *messages.Object
 	nodes     map[string][]string // by version, the names of the nodes that are up
 	ready     map[string]int      // by version, the nodes that count toward a takeover
+	up        []*messages.Object  // the nodes that are up
+	serving   []*messages.Object  // those that can run calls
 }
 
 func storedVersions(view kv.View, processor string) *messages.StoredVersions {
@@ -44,13 +47,15 @@ func readVersions(view kv.View, processor *messages.Object) *versionSet {
 func (s *versionSet) countNodes(view kv.View) *versionSet {
 	fit := newFitter(view)
 	s.nodes, s.ready, s.Live = map[string][]string{}, map[string]int{}, nil
+	s.up, s.serving = nil, nil
 	for _, node := range allNodes(view) {
 		e := node.GetNode().External
 		if e.GetProcessor() != s.processor.Id || node.Status != Up {
 			continue
 		}
 		s.nodes[e.Version] = append(s.nodes[e.Version], node.Name)
-		if fit.canServe(node, s.processor) {
+		if s.up = append(s.up, node); fit.canServe(node, s.processor) {
+			s.serving = append(s.serving, node)
 			if s.Live = append(s.Live, e.Version); !e.PinnedOnly {
 				s.ready[e.Version]++
 			}
@@ -105,7 +110,7 @@ func (s *versionSet) oldestUnused() int {
 // reportedVersion records the manifest of an external node. The agent repeats a report that is refused.
 func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *messages.Error {
 	e := node.GetNode().External
-	if e == nil || m == nil || m.Revision == e.Revision || e.Refusal != "" {
+	if e == nil || m == nil || m.Revision == e.Revision && !mustReportAgain(c, e) || e.Refusal != "" {
 		return nil
 	}
 	o := load(c, messages.Kind_KIND_PROCESSOR, e.Processor)
@@ -113,14 +118,21 @@ func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *m
 		return nil
 	}
 	s, problem := readVersions(c, o), ""
-	switch v := s.find(e.Version); {
-	case e.PinnedOnly: // its version may have been forgotten, and must not become the newest
-	case v != nil:
-		v.FeatureLevel = max(v.FeatureLevel, node.GetNode().FeatureLevel)
-		problem = c.updateVersion(s, v, node, m)
-	case len(s.Versions) >= messages.MaxExternalVersions && s.countNodes(c).oldestUnused() < 0:
+	v := s.find(e.Version)
+	if v == nil && !e.PinnedOnly && len(s.Versions) >= messages.MaxExternalVersions && s.countNodes(c).oldestUnused() < 0 {
 		return messages.Errorf(messages.Exhausted, "add version", e.Version, "all %d versions of processor %s are in use", len(s.Versions), o.Name).
 			WithHint("stop the nodes of an old version")
+	}
+	if hasNodeQueues(c) {
+		d := c.storeParts(o, codeOfNode(c, e), m)
+		d.Since = cmp.Or(e.Declaration.GetSince(), d.Since)
+		e.Declaration, m = d, storedPart(c, o.Id, d.Settings)
+	}
+	switch {
+	case e.PinnedOnly: // its version may have been forgotten, and must not become the newest
+	case v != nil:
+		v.FeatureLevel, v.Project = max(v.FeatureLevel, node.GetNode().FeatureLevel), cmp.Or(v.Project, e.Project)
+		problem = c.updateVersion(s, v, node, m)
 	default:
 		problem = c.addVersion(s, node, m)
 	}
@@ -137,9 +149,13 @@ func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *m
 
 // addVersion records a node's version as the newest. It returns why the manifest is refused, or "".
 func (c *change) addVersion(s *versionSet, node *messages.Object, m *messages.Manifest) string {
-	v := &messages.StoredVersion{Code: codeOfNode(c, node.GetNode().External), Arrived: c.now, FeatureLevel: node.GetNode().FeatureLevel}
-	if refusal := c.dryRun().followVersion(clone(s.processor), v, m); refusal != nil {
-		return reasonOf(refusal)
+	e := node.GetNode().External
+	v := &messages.StoredVersion{Code: codeOfNode(c, e), Arrived: c.now, FeatureLevel: node.GetNode().FeatureLevel, Project: e.Project}
+	if e.Source != nil { // the version's name does not cover them
+		v.Code.AppOptions = nil
+	}
+	if problem := cmp.Or(s.otherProject(c, e, m), c.checkSettings(s, v, m, e.Declaration)); problem != "" {
+		return problem
 	}
 	if len(s.Versions) >= messages.MaxExternalVersions {
 		unused := s.oldestUnused()
@@ -147,29 +163,34 @@ func (c *change) addVersion(s *versionSet, node *messages.Object, m *messages.Ma
 		s.Versions = slices.Delete(s.Versions, unused, unused+1)
 	}
 	s.Versions = append(s.Versions, v)
-	c.storeManifest(s, v, m)
+	c.storeManifest(s, v, m, e.Declaration.GetSettings())
 	return ""
 }
 
 // updateVersion is addVersion for a known version. Its manifest is replaced only after a restart of the
-// processor, or a change of its variables.
+// processor, or a change of its variables. chooseSettings handles the other differences.
 func (c *change) updateVersion(s *versionSet, v *messages.StoredVersion, node *messages.Object, m *messages.Manifest) string {
+	d := declarationOf(node)
 	if v.Revision == m.Revision && v.Conflict == "" {
-		if v.Digest != m.Digest {
+		if s.addsToProcessor(d) {
+			return c.checkSettings(s, v, storedManifest(c, s.processor.Id, v), d)
+		}
+		if d == nil && v.Digest != m.Digest {
 			v.Warning = fmt.Sprintf("node %s declares other functions or settings than the version's first node, so they are ignored; start it with a new --release", node.Name)
 		}
 		return ""
 	}
-	if refusal := c.dryRun().followVersion(clone(s.processor), v, m); refusal != nil {
-		v.Warning = fmt.Sprintf("the manifest of node %s was refused: %s", node.Name, reasonOf(refusal))
-		return reasonOf(refusal)
+	if problem := c.checkSettings(s, v, m, d); problem != "" {
+		v.Warning = fmt.Sprintf("the manifest of node %s was refused: %s", node.Name, problem)
+		return problem
 	}
-	c.storeManifest(s, v, m)
+	c.storeManifest(s, v, m, d.GetSettings())
 	return ""
 }
 
-func (c *change) storeManifest(s *versionSet, v *messages.StoredVersion, m *messages.Manifest) {
-	v.Revision, v.Digest, v.Warning, v.Conflict = m.Revision, m.Digest, "", ""
+// storeManifest replaces a version's manifest. From LevelNodeQueues on, that is only its settings.
+func (c *change) storeManifest(s *versionSet, v *messages.StoredVersion, m *messages.Manifest, settings string) {
+	v.Revision, v.Digest, v.Settings, v.Warning, v.Conflict = m.Revision, m.Digest, settings, "", ""
 	c.Set(manifestKey(s.processor.Id, v), encode(m))
 	c.addIndexes(s.processor, m.Functions)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/ready"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/queueroute"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/rate"
 )
@@ -33,7 +34,7 @@ const (
 )
 
 // Backlogs returns the backlog of each processor. It reads the slots that hold calls and the counters of
-// the sockets that have a call to lease, so its cost does not depend on the number of calls.
+// the sockets that have a call to lease, so its cost does not depend on the number of queued calls.
 func Backlogs(view kv.View, now int64) (all []*messages.Backlog) {
 	for _, p := range processor.All(view) {
 		if p.Config != nil && !p.Leaving {
@@ -43,59 +44,118 @@ func Backlogs(view kv.View, now int64) (all []*messages.Backlog) {
 	return all
 }
 
-func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlog {
-	b := &messages.Backlog{Processor: p.ID, Name: p.Config.Name, SlotsExhausted: p.Credits.Full()}
-	prefetched := countLeases(view, p, now, b)
-	var queued, alone uint64
-	work := float64(prefetched) * float64(prefetchedRunTime)
-	if p.Leases() && !apply.LoadPartition(view).DiskHold { // more slots would not help during a hold
-		for _, number := range p.Turns.Sockets() {
-			k, _ := socket.Load(view, socket.ID(view, number), nil)
-			if p.Lacks(k.Config.Function) { // more nodes would not help
-				continue
-			}
-			n := k.Woken.Calls
-			if k.CanStart() {
-				n += admitted(k.Limit, startable(k))
-				b.OldestRunnable = max(b.OldestRunnable, firstWait(view, k, now))
-			}
-			if queued += n; k.Config.Alone {
-				alone += n
-			}
-			work += float64(n) * float64(meanRunTime(view, k))
-		}
-	}
-	if queued+prefetched > 0 {
-		b.Runnable, b.MeanRunTime = int64(admitted(p.Limit, queued)+prefetched), int64(work/float64(queued+prefetched))
-		b.RunnableAlone = min(int64(alone), b.Runnable)
-	}
-	return b
+// tally sums up the calls of a processor, or of one of its Celery queues.
+type tally struct {
+	*messages.Backlog
+	prefetched, queued, alone uint64
+	work                      float64 // the expected run time of the queued calls
+	oldest                    slot.Lease
 }
 
-// countLeases fills in the running calls, and returns the number of calls that wait behind them.
-func countLeases(view kv.View, p *processor.Processor, now int64, b *messages.Backlog) (prefetched uint64) {
-	var oldest slot.Lease
+// tallies has the tally of a processor, and those of its queues.
+type tallies struct {
+	routing *messages.QueueRouting
+	total   tally
+	queues  map[*messages.QueueRoute]*tally
+}
+
+// of returns the tallies in which a socket's calls count.
+func (t *tallies) of(k *socket.Socket) []*tally {
+	if queue := t.queues[queueroute.Of(t.routing, k.Config.Name, k.Config.Function)]; queue != nil {
+		return []*tally{&t.total, queue}
+	}
+	return []*tally{&t.total}
+}
+
+func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlog {
+	b := &messages.Backlog{Processor: p.ID, Name: p.Config.Name, SlotsExhausted: p.Credits.Full()}
+	all := &tallies{routing: p.Config.Routing, total: tally{Backlog: b}, queues: map[*messages.QueueRoute]*tally{}}
+	for _, route := range all.routing.GetQueues() {
+		all.queues[route] = &tally{Backlog: &messages.Backlog{Name: route.Name, NoNode: route.Version == ""}}
+	}
+	all.countLeases(view, p)
+	if p.Leases() && !apply.LoadPartition(view).DiskHold { // more slots would not help during a hold
+		all.countQueued(view, p, now)
+	}
+	for _, route := range all.routing.GetQueues() {
+		b.Queues = append(b.Queues, all.queues[route].finish(view, p, now))
+	}
+	return all.total.finish(view, p, now)
+}
+
+func (t *tallies) countQueued(view kv.View, p *processor.Processor, now int64) {
+	for _, number := range p.Turns.Sockets() {
+		k, _ := socket.Load(view, socket.ID(view, number), nil)
+		if p.Lacks(k.Config.Function) || k.Config.Schedule.GetSuspended() { // more nodes would not help
+			continue
+		}
+		n, wait, runTime := k.Woken.Calls, int64(0), meanRunTime(view, k)
+		if k.CanStart() {
+			n, wait = n+admitted(k.Limit, startable(k)), firstWait(view, k, now)
+		}
+		for _, sum := range t.of(k) {
+			if sum.queued += n; k.Config.Alone {
+				sum.alone += n
+			}
+			sum.OldestRunnable, sum.work = max(sum.OldestRunnable, wait), sum.work+float64(n)*float64(runTime)
+		}
+	}
+}
+
+// countLeases counts the running calls, and those that wait behind them.
+func (t *tallies) countLeases(view kv.View, p *processor.Processor) {
+	bySocket := map[string][]*tally{}
 	for _, index := range p.Credits.Busy() {
 		name, _ := slot.Named(view, p.ID, index)
 		l, ok := slot.Load(view, name)
-		if !ok || l.Beat || len(l.Leases) == 0 {
+		if !ok || l.Beat {
 			continue
 		}
 		running := len(l.Running())
-		if b.Running += int64(running); l.IsWide() {
-			b.Shared += int64(running)
-		}
-		prefetched += uint64(len(l.Leases) - running)
-		if first := l.Leases[0]; !first.Aborting && (oldest.Order == 0 || first.Order < oldest.Order) {
-			oldest = first
+		for i, lease := range l.Leases {
+			sums := []*tally{&t.total}
+			if len(t.queues) > 0 {
+				if rec, ok := call.Get(view, lease.Seq); ok {
+					if sums = bySocket[rec.Socket]; sums == nil {
+						k, _ := socket.Load(view, rec.Socket, nil)
+						sums = t.of(k)
+						bySocket[rec.Socket] = sums
+					}
+				}
+			}
+			for _, sum := range sums {
+				sum.addLease(l, i, i < running)
+			}
 		}
 	}
-	if oldest.Order != 0 {
-		if rec, ok := call.Get(view, oldest.Seq); ok {
-			b.OldestRunning = max(now-rec.Started, 0)
+}
+
+// addLease counts the lease at a position of a slot.
+func (t *tally) addLease(l *slot.Slot, position int, runs bool) {
+	if !runs {
+		t.prefetched++
+		return
+	}
+	if t.Running++; l.IsWide() {
+		t.Shared++
+	}
+	if lease := l.Leases[position]; position == 0 && !lease.Aborting && (t.oldest.Order == 0 || lease.Order < t.oldest.Order) {
+		t.oldest = lease
+	}
+}
+
+func (t *tally) finish(view kv.View, p *processor.Processor, now int64) *messages.Backlog {
+	if t.oldest.Order != 0 {
+		if rec, ok := call.Get(view, t.oldest.Seq); ok {
+			t.OldestRunning = max(now-rec.Started, 0)
 		}
 	}
-	return prefetched
+	if n := t.queued + t.prefetched; n > 0 {
+		t.Runnable = int64(admitted(p.Limit, t.queued) + t.prefetched)
+		t.MeanRunTime = int64((t.work + float64(t.prefetched)*float64(prefetchedRunTime)) / float64(n))
+		t.RunnableAlone = min(int64(t.alone), t.Runnable)
+	}
+	return t.Backlog
 }
 
 // startable returns how many calls of a socket could start concurrently. The socket must be able to

@@ -245,7 +245,9 @@ func (c *check) credits() {
 		p := processor.Load(c.view, l.Processor, nil)
 		name, ok := slot.Named(c.view, l.Processor, l.Index)
 		c.that(ok && name == l.Name, "slot %v has index %d of processor %s, but that index refers to slot %v", l.Name, l.Index, l.Processor, name)
-		open := p.Config != nil && l.Commit == p.Config.Commit && len(l.Leases) < int(l.Window)
+		group, usable := p.GroupOf(l.Session, l.Beat)
+		c.that(p.Credits.Group(l.Index) == group, "slot %v is in group %d, but is recorded with %d", l.Name, group, p.Credits.Group(l.Index))
+		open := usable && p.Config != nil && l.Commit == p.Config.Commit && len(l.Leases) < int(l.Window)
 		c.that(p.Credits.IsFreeBeat(l.Index) == (open && l.Beat), "slot %v has a wrong capacity record for ticks", l.Name)
 		open = open && !l.Beat
 		kind, running := p.Credits.Kind(l.Index)

@@ -34,7 +34,8 @@ func (c *check) versions() {
 		for _, l := range c.slots {
 			if l.Processor == p.ID {
 				version, leases := p.VersionLoad(l.Index)
-				open := !l.Beat && p.HasNode(l.Commit) && len(l.Leases) < int(l.Window)
+				_, usable := p.GroupOf(l.Session, l.Beat)
+				open := usable && !l.Beat && p.HasNode(l.Commit) && len(l.Leases) < int(l.Window)
 				c.that(!open && version == "" || open && version == l.Commit && leases == len(l.Leases), "slot %v of %s is recorded with version %q and %d calls", l.Name, l.Commit, version, leases)
 			}
 		}
@@ -55,7 +56,7 @@ func (c *check) mustDispatch(p *processor.Processor) bool {
 	limited := false
 	for _, q := range p.VersionQueues {
 		if k := c.socketByNumber(q.Socket); k.MayLease(q.Woken) {
-			_, available := p.VersionSlot(q.Version, 0, k.Config.Alone)
+			available := p.SlotFor(p.Route(k.Config), q.Version, k.Config)
 			if available == processor.Free || !p.HasNode(q.Version) && !p.Lacks(k.Config.Function) {
 				return true
 			}
@@ -65,17 +66,18 @@ func (c *check) mustDispatch(p *processor.Processor) bool {
 	runnable := false
 	for _, number := range p.Turns.Sockets() {
 		k := c.socketByNumber(number)
-		blocked := p.Lacks(k.Config.Function)
+		route := p.Route(k.Config)
+		blocked := route == nil && (p.Lacks(k.Config.Function) || !p.Credits.Free(k.Config.Alone))
 		for _, rec := range c.list {
 			if rec.Socket != k.ID || !rec.Waits() {
 				continue
 			}
-			if version := calls.VersionOf(c.view, p, k, rec); version != "" { // it may be first in the mailbox
-				_, available := p.VersionSlot(version, 0, k.Config.Alone)
+			if version := calls.VersionOf(c.view, p, k, rec); version != "" || route != nil { // it may be first in the mailbox
+				available := p.SlotFor(route, version, k.Config)
 				blocked, limited = blocked || available != processor.Free, limited || available == processor.Limited
 			}
 		}
-		runnable = runnable || !blocked && p.Credits.Free(k.Config.Alone)
+		runnable = runnable || !blocked
 	}
 	return runnable && !limited
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/queueroute"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -148,7 +149,14 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 		why.Plug, why.Target = plug.Name, plug.TargetName
 		return because(why, Blocked, "backpressure: socket %s, the target of plug %s, is full", plug.TargetName, plug.Name)
 	}
+	route := queueroute.Of(p.Config.Routing, k.Config.Name, k.Config.Function)
 	switch version := cmp.Or(rec.NeededVersion, calls.VersionOf(w.view, p, k, rec)); {
+	case route != nil && route.Version == "" && version == "" && route.Name == "":
+		return because(why, NoWorker, "no node has --beat")
+	case route != nil && route.Version == "" && version == "":
+		return because(why, NoWorker, "no node runs the queue %s; start one with: flow-node worker -Q %s", route.Name, route.Name)
+	case route != nil && version != "" && !p.RouteRuns(route, version, k.Config.Function):
+		return because(why, Version, "only version %s has a node for the queue %s, and it lacks the function %s", version, route.Name, k.Config.Function)
 	case p.HasNode(version):
 		return because(why, Version, "waiting for a free slot of version %s", version)
 	case !p.Lacks(k.Config.Function):

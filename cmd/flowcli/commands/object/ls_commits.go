@@ -23,7 +23,8 @@ func newLsCommits(c *cli.CLI) *cobra.Command {
 		Use:   "commits [PROCESSOR]",
 		Short: "List recent commits on a processor's branch",
 		Long: `List the latest 30 commits on a processor's branch. The list marks the commit that is
-running and any commit that is being rolled out.
+running and any commit that is being rolled out. For a processor on external nodes, list its
+versions instead.
 
 To undo the latest deployment, run "flowcli rollback NAME". To deploy any commit of the list,
 run "flowcli spawn -n NAME --commit HASH".`,
@@ -51,6 +52,9 @@ func listCommits(ctx context.Context, c *cli.CLI, processor string) error {
 	if err != nil {
 		return err
 	}
+	if found.Object.GetProcessor().RunsExternally() {
+		return listVersions(c, found.Versions)
+	}
 	branch, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListCommits, &messages.ListCommitsRequest{Processor: processor})
 	if err != nil {
 		return err
@@ -70,6 +74,28 @@ func listCommits(ctx context.Context, c *cli.CLI, processor string) error {
 		return c.WriteList(list, document.Object{{Name: "commits", Value: list}})
 	}
 	return c.WriteTable([]string{"Commit", "State", "Time", "Author", "Subject"}, rows)
+}
+
+// listVersions lists the versions of an external processor, with the JSON keys of a commit.
+func listVersions(c *cli.CLI, versions []*messages.VersionStatus) error {
+	var rows [][]string
+	list := []document.Object{}
+	for _, v := range versions {
+		if !messages.IsVersion(v.Version) { // calls are still pinned to a commit
+			continue
+		}
+		arrived := ""
+		if v.Arrived != 0 {
+			arrived = view.Clock(v.Arrived)
+		}
+		rows = append(rows, []string{v.Version, v.State, arrived, view.List(v.Nodes)})
+		list = append(list, document.Object{{Name: "commit", Value: v.Version}, {Name: "state", Value: v.State},
+			{Name: "time", Value: document.OrNull(arrived)}, {Name: "author", Value: ""}, {Name: "subject", Value: v.Reason}})
+	}
+	if c.Structured() {
+		return c.WriteList(list, document.Object{{Name: "commits", Value: list}})
+	}
+	return c.WriteTable([]string{"Version", "State", "Arrived", "Nodes"}, rows)
 }
 
 // commitState returns a commit's role in a processor. Code overrides append a suffix to the processor's

@@ -33,7 +33,7 @@ func Wanted(b *messages.Backlog) int64 {
 
 // Controller remembers the recent demand of each processor. The zero value is ready to use.
 type Controller struct {
-	peaks map[string]peaks // by processor ID
+	peaks map[string]peaks // by processor ID, or by that and a queue's name
 
 	toSample []messages.NodeID
 	samples  map[messages.NodeID]nodeSample
@@ -64,6 +64,8 @@ type state struct {
 	underCPUQuota bool
 	usage         *usage // nil if it was not measured
 	nodes         int    // on which its slots are placed
+
+	queues []state // the processor as each of its Celery queues uses it
 }
 
 // Step returns the current demand, and the targets to propose, or nil if none changes. backlogs has
@@ -82,6 +84,7 @@ func (c *Controller) Step(s *Snapshot, backlogs map[messages.GroupID][]*messages
 		states[i] = state{Object: o, backlog: byID[o.Id], silent: !responded,
 			underCPUQuota: s.ledger.LimitsCPUs(i), usage: c.usage[o.Id], nodes: len(s.placed[o.Id])}
 		remembered[o.Id] = states[i].measure(c.peaks[o.Id], s.paused, now)
+		states[i].measureQueues(c.peaks, remembered, s.paused, now)
 		wanted[i] = states[i].wanted
 	}
 	c.peaks, c.toSample = remembered, s.chooseNodes(states)

@@ -52,7 +52,7 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 		slots := p.machineSlots(shares[i])
 		own := &messages.SchedulerDemand{Demand: map[string]float64{}, Capacity: map[string]float64{}}
 		addSlots(own, spec, slots)
-		d.Demand = own.Demand
+		d.Demand, d.Queues = own.Demand, p.queueDemands(shares[i])
 		// More machines in the pool do not help a pinned or an external processor.
 		if pool := pools[d.Scheduler]; pool != nil && spec.Hostname == "" && !spec.RunsExternally() {
 			pool.Silent = pool.Silent || p.silent

@@ -12,13 +12,15 @@ import (
 // call.
 func (ctx *Context) UpdateCredit(l *slot.Slot) {
 	p := ctx.Processor(l.Processor)
-	open := (len(l.Leases) < int(l.Window) || len(l.Leases) == int(l.Window) && plant.On(plant.CreditTwice)) && p.Config != nil && l.Commit == p.Config.Commit
+	group, usable := p.GroupOf(l.Session, l.Beat)
+	p.Credits.SetGroup(l.Index, group)
+	open := usable && (len(l.Leases) < int(l.Window) || len(l.Leases) == int(l.Window) && plant.On(plant.CreditTwice)) && p.Config != nil && l.Commit == p.Config.Commit
 	if l.Beat {
 		p.Credits.SetBeat(l.Index, open)
 	} else {
 		p.Credits.Set(l.Index, len(l.Leases), open, l.Spare)
 		p.Credits.SetKind(l.Index, l.Kind, len(l.Leases))
-		p.SetVersionSlot(l.Index, l.Commit, len(l.Leases), len(l.Leases) < int(l.Window))
+		p.SetVersionSlot(l.Index, l.Commit, len(l.Leases), usable && len(l.Leases) < int(l.Window))
 	}
 	if open || p.Config.GetConcurrency() > 0 || p.Routes() { // an idle slot frees concurrency for another slot
 		ctx.MarkReady(p)

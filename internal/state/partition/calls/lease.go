@@ -41,6 +41,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 		matchKind(ctx, p, k, rec, pinned)
 	}
 	state, alone := stateOf(ctx.Tx, rec), k.Config.Alone
+	p.Credits.Restrict(p.Route(k.Config))
 	affinity := cmp.Or(rec.Affinity, state.Affinity)
 	// Durable functions do not read blobs. Later attempts take turns, so that one faulty node cannot
 	// use up a call's retries.
@@ -67,6 +68,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	if l == nil {
 		l = chooseSlot(ctx, p, affinity, resumes || rec.After != "", alone)
 	}
+	p.Credits.Restrict(nil)
 	warm := cached.Affinity == uint32(l.Index)+1 && cached.Node == l.Node
 	if rec.Kind.Durable() || rec.Kind.Method() {
 		rec.Affinity = uint32(l.Index) + 1

@@ -19,8 +19,8 @@ import (
 type router struct {
 	ctx *apply.Context
 	p   *processor.Processor
-	// limited is set if a pinned call waits only for the processor's concurrency. The current version
-	// then gets no calls, or its slots would never become idle.
+	// limited is set if a call that needs particular slots waits only for the processor's concurrency.
+	// The other calls then get none, or their slots would never become idle.
 	limited bool
 }
 
@@ -65,8 +65,7 @@ func (r *router) serveSocket() (served bool) {
 	for !served && r.p.Turns.Any() {
 		number, _ := r.p.Turns.Next()
 		k := r.ctx.SocketByNumber(number)
-		wokenFirst := k.Streak < maxStreak
-		if served = wokenFirst && r.serveWoken(k) || r.serveSteps(k) || r.serveMailbox(k) || !wokenFirst && r.serveWoken(k); !served {
+		if served = !r.isQueueBusy(k) && r.serve(k); !served {
 			r.p.Turns.Leave(number)
 			skipped = append(skipped, k)
 		}
@@ -77,6 +76,17 @@ func (r *router) serveSocket() (served bool) {
 		}
 	}
 	return served
+}
+
+func (r *router) serve(k *socket.Socket) bool {
+	wokenFirst := k.Streak < maxStreak
+	return wokenFirst && r.serveWoken(k) || r.serveSteps(k) || r.serveMailbox(k) || !wokenFirst && r.serveWoken(k)
+}
+
+// isQueueBusy reports whether no call of a Celery queue can start, if that is known without reading one.
+func (r *router) isQueueBusy(k *socket.Socket) bool {
+	route := r.p.Route(k.Config)
+	return route != nil && len(r.p.Config.Versions) == 0 && !r.hasSlotOnRoute(route, "", k)
 }
 
 func (r *router) serveWoken(k *socket.Socket) bool {
@@ -161,7 +171,11 @@ func (r *router) readEntry(e mailbox.Entry, seq uint64) *call.Record {
 
 // hasSlot reports whether a slot that can run a call is free.
 func (r *router) hasSlot(k *socket.Socket, rec *call.Record) bool {
-	if version := VersionOf(r.ctx.Tx, r.p, k, rec); version != "" {
+	version := VersionOf(r.ctx.Tx, r.p, k, rec)
+	if route := r.p.Route(k.Config); route != nil {
+		return r.hasSlotOnRoute(route, version, k)
+	}
+	if version != "" {
 		_, available := r.p.VersionSlot(version, 0, k.Config.Alone)
 		r.limited = r.limited || available == processor.Limited
 		return available == processor.Free
@@ -172,6 +186,17 @@ func (r *router) hasSlot(k *socket.Socket, rec *call.Record) bool {
 		return r.p.CanBeat()
 	}
 	return runs && !r.limited && r.p.Credits.Free(k.Config.Alone)
+}
+
+// hasSlotOnRoute is hasSlot for a call of a Celery queue.
+func (r *router) hasSlotOnRoute(route *messages.QueueRoute, version string, k *socket.Socket) bool {
+	available := r.p.SlotFor(route, version, k.Config)
+	if available != processor.Free && version == "" && k.Config.Function == messages.CeleryBeatFunction && r.p.CanBeat() {
+		return true
+	}
+	r.limited = r.limited || available == processor.Limited
+	pinned := version != "" && version != route.Version
+	return available == processor.Free && (pinned || !r.limited)
 }
 
 // move queues a call that was taken from the wrong queue.

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -20,6 +21,9 @@ import (
 // VersionOf returns the version whose slots must run a call's next attempt, or "" for the current code.
 // A call moves to the current code if its version has no node, unless that code lacks its function.
 func VersionOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call.Record) string {
+	if route := p.Route(k.Config); route != nil {
+		return versionOnRoute(view, p, route, k, rec)
+	}
 	lacks := p.Lacks(k.Config.Function)
 	if !lacks && len(p.Config.GetVersions()) == 0 {
 		return ""
@@ -28,6 +32,20 @@ func VersionOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call
 		return wanted
 	}
 	return ""
+}
+
+// versionOnRoute is VersionOf for a call of a Celery queue. Only the nodes of that queue count.
+func versionOnRoute(view kv.View, p *processor.Processor, route *messages.QueueRoute, k *socket.Socket, rec *call.Record) string {
+	version := route.Version
+	if slices.ContainsFunc(route.Versions, func(other string) bool { return other != version }) {
+		if wanted := wantedCommit(view, p, k, rec); slices.Contains(route.Versions, wanted) {
+			version = wanted
+		}
+	}
+	if version == p.Config.Commit {
+		return ""
+	}
+	return version
 }
 
 // wantedCommit returns the code that a call's next attempt should run, or "" for the current code.
@@ -53,7 +71,10 @@ func queueVersion(view kv.View, p *processor.Processor, k *socket.Socket, rec *c
 	if !p.Routes() || rec.Expires != 0 || !rec.Resumes() && (rec.Keyed() || k.Config.Ordered || k.HeldBack() != nil) {
 		return ""
 	}
-	return VersionOf(view, p, k, rec)
+	if version := VersionOf(view, p, k, rec); version != p.Route(k.Config).GetVersion() {
+		return version
+	}
+	return "" // the whole queue runs on that version
 }
 
 // holdForVersion adds a call to the queue of its version, and reports whether it belongs there. The

@@ -42,6 +42,9 @@ func Change(ctx *apply.Context, k *socket.Socket, old *messages.Schedule) {
 	if !schedule.SameTimes(old, fresh) {
 		state.Since = ctx.Now
 		schedule.Save(ctx.Tx, k.Number, state)
+	} else if old.GetSuspended() && !fresh.GetSuspended() {
+		state.Resumed = ctx.Now
+		schedule.Save(ctx.Tx, k.Number, state)
 	}
 	ctx.Effects = append(ctx.Effects, &messages.Scheduled{State: State(k, state)})
 }
@@ -68,7 +71,7 @@ func Fire(ctx *apply.Context, c *messages.FireSchedule) (*messages.Reply, *messa
 	state, size := schedule.Load(ctx.Tx, k.Number), call.Size(c.Arguments)
 	leap := schedule.LeapOver(state, c.Nominal)
 	switch {
-	case !schedule.Runs(k.Config.Schedule):
+	case !schedule.Runs(k.Config.Schedule) || k.Config.Schedule.Suspended:
 		return nil, messages.Errorf(messages.Conflict, opTick, subject, "no call was started, because the schedule is paused or disabled")
 	case c.Since != state.Since:
 		return nil, messages.Errorf(messages.Conflict, opTick, subject, "the schedule has changed")

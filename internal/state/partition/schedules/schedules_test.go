@@ -179,3 +179,15 @@ func TestScheduleBeginsByTheRightClock(t *testing.T) {
 		t.Errorf("the schedule stands at %v", s)
 	}
 }
+
+func TestSuspendedScheduleKeepsItsMissedTicks(t *testing.T) {
+	w := scheduled(t)
+	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Suspended = true })
+	w.Later(3 * Second)
+	w.Refuse(messages.Conflict, "paused or disabled", tickAt(w, AMomentAgo+Second))
+	w.Socket("S", everySecond)
+	if s := scheduleOf(w); s.Since != AMomentAgo || s.Resumed != w.Now {
+		t.Errorf("the resumed schedule is %v", s)
+	}
+	w.Do(tickAt(w, AMomentAgo+2*Second))
+}

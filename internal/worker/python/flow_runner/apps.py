@@ -45,7 +45,7 @@ class App:
         self.actors: dict[str, type] = {}  # by MODULE.CLASS
         self.checked: set[str] = set()  # the modules that the parser has checked
         self.functions: dict[str, Function] = {}
-        self.declared: dict[str, list] = {"functions": [], "sockets": [], "warnings": []}
+        self.declared: dict[str, Any] = {"functions": [], "sockets": [], "warnings": []}
         self.exits = ExitStack()
         self.hotfixes: dict[str, str] = {o["function"]: o["code"] for o in hello.get("overrides", ())}  # not yet applied
         # Secrets, and the variables of older commits, are set after the interpreter has started.

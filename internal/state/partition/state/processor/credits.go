@@ -37,6 +37,9 @@ type Credits struct {
 
 	kinds     []slotKind // by index, up to the last slot that is not ordinary
 	callLimit int        // as in ConfigureProcessor
+
+	groups []uint32             // by index, up to the last slot whose group is not 0
+	route  *messages.QueueRoute // see Restrict; it is not stored
 }
 
 // Open gives an index to a new slot. It takes no calls until Set says so.
@@ -59,6 +62,7 @@ func (c *Credits) Full() bool {
 func (c *Credits) Close(index uint16) {
 	c.closeVersionSlot(index)
 	c.SetBeat(index, false)
+	c.SetGroup(index, 0)
 	c.SetKind(index, messages.SlotKind_SLOT_ORDINARY, 0)
 	c.load[index] = none
 	for len(c.load) > 0 && c.load[len(c.load)-1] == none {

@@ -50,8 +50,11 @@ func (c *Credits) IsWide(index uint16) bool {
 	return int(index) < len(c.kinds) && c.kinds[index].kind == messages.SlotKind_SLOT_WIDE
 }
 
-// Suits reports whether a slot's kind allows it to run a call.
+// Suits reports whether a slot's kind and group allow it to run a call.
 func (c *Credits) Suits(index uint16, alone bool) bool {
+	if c.route != nil && !slices.Contains(c.route.Groups, c.Group(index)) {
+		return false
+	}
 	kind, _ := c.Kind(index)
 	return kind == messages.SlotKind_SLOT_ORDINARY || (kind == messages.SlotKind_SLOT_ALONE) == alone
 }

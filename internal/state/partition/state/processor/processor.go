@@ -33,6 +33,7 @@ const (
 	versioned // the queues and slots of other versions follow; never below LevelExternal
 	beating   // the free beat slots follow; never below LevelBeatSlots
 	mixed     // the kinds of the slots follow; never below LevelConcurrency
+	grouped   // the groups of the slots follow; never below LevelNodeQueues
 )
 
 // Running is the status in which a processor's calls are leased.
@@ -104,9 +105,13 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if flags&mixed != 0 {
 			kinds = readKinds(&r)
 		}
+		var groups []uint32
+		if flags&grouped != 0 {
+			groups = readGroups(&r)
+		}
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
-		p.Credits.kinds = kinds
+		p.Credits.kinds, p.Credits.groups = kinds, groups
 		p.Credits.beat = beat
 		p.Credits.versions = slots
 	}
@@ -137,6 +142,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	if len(p.Credits.kinds) > 0 {
 		flags |= mixed
 	}
+	if len(p.Credits.groups) > 0 {
+		flags |= grouped
+	}
 	if b = append(b, flags); p.Pinned != 0 {
 		b = binary.AppendUvarint(b, p.Pinned)
 	}
@@ -148,6 +156,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	}
 	if flags&mixed != 0 {
 		b = appendKinds(b, p.Credits.kinds)
+	}
+	if flags&grouped != 0 {
+		b = appendGroups(b, p.Credits.groups)
 	}
 	b = p.Credits.append(p.Turns.append(b))
 	tx.Set(append([]byte(states), p.ID...), b)

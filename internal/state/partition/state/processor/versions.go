@@ -43,7 +43,7 @@ func (p *Processor) Rotate(q *VersionQueue) {
 
 // Routes reports whether some calls may be unable to use a slot of the current version.
 func (p *Processor) Routes() bool {
-	return len(p.VersionQueues)+len(p.Config.GetVersions())+len(p.Config.GetMissing()) > 0
+	return len(p.VersionQueues)+len(p.Config.GetVersions())+len(p.Config.GetMissing()) > 0 || p.NodesDiffer()
 }
 
 // HasNode reports whether a version other than the current one has a ready node.

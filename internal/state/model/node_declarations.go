@@ -1,0 +1,237 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// The nodes of one version can differ in -Q, --beat and their variables. From LevelNodeQueues on, the
+// model therefore splits a node's manifest into its settings, its Celery queues and its Celery
+// schedules. It chooses each part separately, and composes the processor's manifest from them.
+//
+// In the settings, a Celery task has one socket without a name, which is the template for every queue.
+
+// celeryMarker is a built-in task, so every Celery queue has a socket for it.
+const celeryMarker = "celery.backend_cleanup"
+
+func hasNodeQueues(view kv.View) bool { return FeatureLevel(view) >= messages.LevelNodeQueues }
+
+func partKey(processor, digest string) []byte { return path(declaredParts, processor, digest) }
+
+func storedPart(view kv.View, processor, digest string) *messages.Manifest {
+	return readRecord(view, partKey(processor, digest), new(messages.Manifest))
+}
+
+// selectedQueues returns the queues of the flag -Q, or nil without it.
+func selectedQueues(options []string) (queues []string) {
+	for _, option := range options {
+		if names, ok := strings.CutPrefix(option, "queues="); ok {
+			for name := range strings.SplitSeq(names, ",") {
+				if name = strings.TrimSpace(name); name != "" {
+					queues = append(queues, name)
+				}
+			}
+		}
+	}
+	return queues
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// storeParts splits the manifest of some code, and stores its settings and schedules by their digests.
+func (c *change) storeParts(o *messages.Object, code *messages.Code, m *messages.Manifest) *messages.NodeDeclaration {
+	d := &messages.NodeDeclaration{Since: c.index}
+	settings := &messages.Manifest{Functions: m.Functions, Sockets: m.Sockets}
+	if code.App == messages.AppCelery {
+		var schedules *messages.Manifest
+		d.Queues = queuesOfManifest(m, code.AppOptions)
+		settings, schedules = splitCelery(m, o.GetProcessor().AppPrefix, d.Queues)
+		d.Secondary = !slices.ContainsFunc(settings.Sockets, func(s *messages.AppSocket) bool { return s.Name != "" })
+		settings.Functions = append(settings.Functions, m.Undeclared.GetFunctions()...)
+		settings.Sockets = append(settings.Sockets, m.Undeclared.GetSockets()...)
+		slices.SortStableFunc(settings.Functions, func(a, b *messages.Function) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortStableFunc(settings.Sockets, func(a, b *messages.AppSocket) int { return cmp.Compare(a.Name, b.Name) })
+		if len(schedules.Functions) > 0 {
+			d.Schedules = digestOfPart(schedules)
+			c.Set(partKey(o.Id, d.Schedules), encode(schedules))
+		}
+	}
+	d.Settings = digestOfPart(settings)
+	settings.Revision, settings.Digest, settings.Warnings = m.Revision, m.Digest, m.Warnings
+	c.Set(partKey(o.Id, d.Settings), encode(settings))
+	return d
+}
+
+// digestOfPart ignores the concurrency, which each node can set with a flag.
+func digestOfPart(m *messages.Manifest) string {
+	m = proto.CloneOf(m)
+	for _, f := range m.Functions {
+		f.NodeConcurrency = 0
+	}
+	return derive("declaration", string(encode(m)))
+}
+
+func queuesOfManifest(m *messages.Manifest, options []string) []string {
+	queues := selectedQueues(options)
+	for _, s := range m.Sockets {
+		if queue, ok := strings.CutSuffix(s.Name, "."+celeryMarker); ok && s.Socket.GetFunction() == celeryMarker {
+			queues = append(queues, queue)
+		}
+	}
+	return sortedSet(queues)
+}
+
+func splitCelery(m *messages.Manifest, prefix string, queues []string) (settings, schedules *messages.Manifest) {
+	settings, schedules = &messages.Manifest{}, &messages.Manifest{}
+	for _, f := range m.Functions {
+		if f.Name == messages.CeleryBeatFunction {
+			schedules.Functions = append(schedules.Functions, f)
+		} else {
+			settings.Functions = append(settings.Functions, f)
+		}
+	}
+	for _, s := range m.Sockets {
+		function := s.Socket.GetFunction()
+		switch at := slices.IndexFunc(queues, func(queue string) bool { return s.Name == messages.CelerySocket(prefix, queue, function) }); {
+		case function == messages.CeleryBeatFunction:
+			schedules.Sockets = append(schedules.Sockets, s)
+		case at < 0:
+			settings.Sockets = append(settings.Sockets, s)
+		case at == 0:
+			settings.Sockets = append(settings.Sockets, &messages.AppSocket{Socket: s.Socket})
+		}
+	}
+	return settings, schedules
+}
+
+// ownsSocket reports whether a processor has a socket. The name is without the processor's prefix.
+func ownsSocket(view kv.View, o *messages.Object, name string) bool {
+	socket := named(view, messages.Kind_KIND_SOCKET, o.GetProcessor().AppPrefix+name)
+	return socket.GetSocket().GetProcessor() == o.Id && socket.Status != Deleting
+}
+
+// compose returns the manifest that a processor has with a version's settings.
+func (s *versionSet) compose(view kv.View, v *messages.StoredVersion, settings *messages.Manifest) *messages.Manifest {
+	if v.Code.App != messages.AppCelery || !hasNodeQueues(view) {
+		return settings
+	}
+	o, tasks := s.processor, map[string]bool{}
+	owned := func(socket *messages.AppSocket) bool { return socket.Name != "" && ownsSocket(view, o, socket.Name) }
+	// If an app has a processor for each queue, the one with the default queue has its other functions.
+	primary := s.Primary || slices.ContainsFunc(settings.Sockets, owned)
+	m := &messages.Manifest{Revision: settings.Revision, Digest: settings.Digest, Warnings: settings.Warnings}
+	for _, socket := range settings.Sockets {
+		if function := socket.Socket.GetFunction(); socket.Name == "" {
+			tasks[function] = true
+			for _, queue := range s.Queues {
+				m.Sockets = append(m.Sockets, &messages.AppSocket{Name: messages.CelerySocket(o.GetProcessor().AppPrefix, queue, function), Socket: socket.Socket})
+			}
+		} else if primary {
+			m.Sockets = append(m.Sockets, socket)
+		}
+	}
+	m.Functions = slices.DeleteFunc(slices.Clone(settings.Functions), func(f *messages.Function) bool { return !primary && !tasks[f.Name] })
+	if s.Schedules == "" {
+		return m
+	}
+	schedules := storedPart(view, o.Id, s.Schedules)
+	if s.BeatSuspended { // a user may delete schedules that no node declares
+		schedules.Sockets = slices.DeleteFunc(schedules.Sockets, func(socket *messages.AppSocket) bool { return !owned(socket) })
+	}
+	if !s.BeatSuspended || len(schedules.Sockets) > 0 {
+		m.Functions, m.Sockets = append(m.Functions, schedules.Functions...), append(m.Sockets, schedules.Sockets...)
+	}
+	return m
+}
+
+// manifestOf returns the manifest that a processor has while a version is current.
+func (s *versionSet) manifestOf(view kv.View, v *messages.StoredVersion) *messages.Manifest {
+	return s.compose(view, v, storedManifest(view, s.processor.Id, v))
+}
+
+// composition identifies the result of manifestOf. It is empty below LevelNodeQueues.
+func (s *versionSet) composition(v *messages.StoredVersion) string {
+	if v.Settings == "" || v.Code.App != messages.AppCelery {
+		return v.Settings
+	}
+	return derive(append([]string{v.Settings, s.Schedules, fmt.Sprint(s.Primary, s.BeatSuspended)}, s.Queues...)...)
+}
+
+// checkSettings returns why a processor cannot have a version with some settings, or "". d is the
+// declaration of a node that is about to add its queues and schedules, or nil.
+func (c *change) checkSettings(s *versionSet, v *messages.StoredVersion, settings *messages.Manifest, d *messages.NodeDeclaration) string {
+	if d != nil {
+		s = &versionSet{processor: s.processor, StoredVersions: &messages.StoredVersions{
+			Queues: sortedSet(slices.Concat(s.queuesWithSockets(c), d.Queues)), Schedules: d.Schedules, Primary: !d.Secondary}}
+	}
+	m := s.compose(c, v, settings)
+	if len(m.Sockets) > messages.MaxAppTasks {
+		return fmt.Sprintf("the app has too many sockets in its %d queues: %d (limit %d)", len(s.Queues), len(m.Sockets), messages.MaxAppTasks)
+	}
+	return reasonOf(c.dryRun().followVersion(clone(s.processor), v, m))
+}
+
+// addsToProcessor reports whether a node's declaration can create sockets that the processor lacks.
+func (s *versionSet) addsToProcessor(d *messages.NodeDeclaration) bool {
+	return d.GetSchedules() != "" && d.Schedules != s.Schedules || len(d.GetQueues()) > 0 && !d.Secondary && !s.Primary ||
+		slices.ContainsFunc(d.GetQueues(), func(queue string) bool { return !slices.Contains(s.Queues, queue) })
+}
+
+// dropUnusedParts deletes the parts that neither the processor nor one of its nodes needs.
+func (c *change) dropUnusedParts(s *versionSet) {
+	used := map[string]bool{s.Schedules: true}
+	for _, node := range s.up {
+		d := declarationOf(node)
+		used[d.GetSettings()], used[d.GetSchedules()] = true, true
+	}
+	for _, digest := range keysBelow(c, partKey(s.processor.Id, "")) {
+		if !used[digest] {
+			c.Delete(partKey(s.processor.Id, digest))
+		}
+	}
+}
+
+func declarationOf(node *messages.Object) *messages.NodeDeclaration {
+	return node.GetNode().GetExternal().GetDeclaration()
+}
+
+// mustReportAgain reports whether a node has loaded its app below LevelNodeQueues, where the model
+// stored only the first manifest of each version.
+func mustReportAgain(view kv.View, e *messages.ExternalCode) bool {
+	return hasLoaded(e) && (e.Declaration == nil || e.Declaration.Assumed) && hasNodeQueues(view)
+}
+
+// splitVersions splits the stored manifests when the network reaches LevelNodeQueues. It changes no socket.
+func (c *change) splitVersions() {
+	nodes := all(c, messages.Kind_KIND_NODE)
+	for _, o := range loadAll(c, messages.Kind_KIND_PROCESSOR, keysBelow(c, []byte(versionLists))) {
+		s := readVersions(c, o)
+		for _, v := range s.Versions {
+			d := c.storeParts(o, v.Code, storedManifest(c, o.Id, v))
+			c.Set(manifestKey(o.Id, v), encode(storedPart(c, o.Id, d.Settings)))
+			v.Settings, s.Queues = d.Settings, sortedSet(slices.Concat(s.Queues, d.Queues))
+			if v.Code.Commit == s.current() {
+				s.Schedules = d.Schedules
+			}
+			d.Assumed, d.Secondary = true, true
+			for _, node := range nodes {
+				if e := node.GetNode().External; e.GetProcessor() == o.Id && e.Version == v.Code.Commit && hasLoaded(e) && node.Status == Up {
+					e.Declaration = d
+					c.save(node)
+				}
+			}
+		}
+		s.Queues = s.queuesWithSockets(c)
+		if v := s.find(s.current()); v != nil {
+			s.Applied = s.composition(v)
+		}
+		c.saveVersions(s)
+	}
+}

@@ -1,0 +1,211 @@
+package model
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/queueroute"
+	"github.com/elasticcode/flow/messages"
+)
+
+// An external processor has the Celery queues of all its nodes. This file decides which nodes run each.
+
+// queueVersions returns the versions whose ready nodes may run calls that are not pinned, in order of
+// preference: the current one, and then the newest.
+func (s *versionSet) queueVersions() (versions []string) {
+	for _, v := range slices.Backward(s.Versions) {
+		if version := v.Code.Commit; s.ready[version] > 0 {
+			switch state, _ := s.state(version); state {
+			case messages.VersionCurrent:
+				versions = slices.Insert(versions, 0, version)
+			case messages.VersionCanary, messages.VersionWaiting, messages.VersionOld:
+				versions = append(versions, version)
+			}
+		}
+	}
+	return versions
+}
+
+// queuesWithSockets returns those of a processor's queues whose sockets have not been deleted.
+func (s *versionSet) queuesWithSockets(view kv.View) []string {
+	o, prefix := s.processor, s.processor.GetProcessor().AppPrefix
+	return slices.DeleteFunc(slices.Clone(s.Queues), func(queue string) bool {
+		return !ownsSocket(view, o, messages.CelerySocket(prefix, queue, celeryMarker)) &&
+			!slices.ContainsFunc(referring(view, reference{o.Kind, o.Id}, messages.Kind_KIND_SOCKET), func(socket *messages.Object) bool {
+				return socket.Status != Deleting && socket.Name == prefix+messages.CelerySocket(prefix, queue, socket.GetSocket().Function)
+			})
+	})
+}
+
+// chooseQueues updates a processor's queues and schedules. A queue without nodes keeps its sockets, and
+// gets those of new tasks, so that its calls can wait. The result is that of chooseSchedules.
+func (c *change) chooseQueues(s *versionSet, tookOver bool) (changedBy *messages.Object) {
+	if !hasNodeQueues(c) {
+		return nil
+	}
+	queues, named, primary, versions := s.queuesWithSockets(c), s.Named, false, s.queueVersions()
+	for _, version := range versions {
+		for _, node := range s.readyNodes(version) {
+			if d := declarationOf(node); len(d.GetQueues()) > 0 {
+				queues, primary = append(queues, d.Queues...), primary || !d.Secondary
+				named = append(named, selectedQueues(node.GetNode().External.AppOptions)...)
+			}
+		}
+	}
+	s.Queues, s.Primary = sortedSet(queues), primary
+	s.Named = slices.DeleteFunc(sortedSet(named), func(queue string) bool { return !slices.Contains(s.Queues, queue) })
+	return c.chooseSchedules(s, versions, tookOver || s.processor.GetProcessor().Lock == "")
+}
+
+// runsQueue reports whether a node runs a queue. A node without -Q also drains the queues that have
+// been removed from its settings, unless a -Q has named them.
+func runsQueue(stored *messages.StoredVersions, e *messages.ExternalCode, queue string) bool {
+	return slices.Contains(e.GetDeclaration().GetQueues(), queue) ||
+		e.GetApp() == messages.AppCelery && selectedQueues(e.AppOptions) == nil && !slices.Contains(stored.Named, queue)
+}
+
+// routing returns which nodes run each queue, or nil if the current version is not a Celery app.
+func (s *versionSet) routing(view kv.View) *messages.QueueRouting {
+	current := s.find(s.current())
+	if current.GetCode().GetApp() != messages.AppCelery || !s.processor.GetProcessor().External || !hasNodeQueues(view) {
+		return nil
+	}
+	r := &messages.QueueRouting{Prefix: s.processor.GetProcessor().AppPrefix, Uniform: true}
+	var routes []*messages.QueueRoute
+	var members [][]*messages.Object // by route
+	for _, queue := range s.Queues {
+		r.Queues = append(r.Queues, &messages.QueueRoute{Name: queue})
+		members = append(members, s.nodesWith(func(e *messages.ExternalCode) bool { return runsQueue(s.StoredVersions, e, queue) }))
+	}
+	if routes = slices.Clip(r.Queues); s.Schedules != "" {
+		r.Beat = &messages.QueueRoute{}
+		routes, members = append(routes, r.Beat), append(members, s.beatNodes())
+	}
+	nodes := s.nodesWith(func(*messages.ExternalCode) bool { return true })
+	groups := groupNodes(r, nodes, members)
+	preferred := s.queueVersions()
+	for i, route := range routes {
+		ready := map[string]bool{}
+		for _, node := range members[i] {
+			e := node.GetNode().External
+			route.Groups, route.Versions = append(route.Groups, groups[node.Id]), append(route.Versions, e.Version)
+			ready[e.Version] = ready[e.Version] || !e.PinnedOnly
+		}
+		route.Groups, route.Versions = slices.Compact(slices.Sorted(slices.Values(route.Groups))), sortedSet(route.Versions)
+		if at := slices.IndexFunc(preferred, func(version string) bool { return ready[version] }); at >= 0 {
+			route.Version = preferred[at]
+		}
+		fallsBack := route.Version != "" && route.Version != s.current()
+		if fallsBack && route != r.Beat {
+			route.Missing = s.functionsLacking(view, s.find(route.Version))
+		}
+		r.Uniform = r.Uniform && len(members[i]) == len(nodes) && !fallsBack
+	}
+	return r
+}
+
+// nodesWith returns the nodes that have slots, and whose code meets a condition.
+func (s *versionSet) nodesWith(condition func(*messages.ExternalCode) bool) []*messages.Object {
+	return slices.DeleteFunc(slices.Clone(s.serving), func(node *messages.Object) bool {
+		e := node.GetNode().External
+		return e.PinnedOnly && e.Version == s.current() || !condition(e)
+	})
+}
+
+// beatNodes returns the nodes that run ticks. A node with other schedules may not know a tick's entry,
+// so it is used only if a lock has kept schedules that no node declares.
+func (s *versionSet) beatNodes() []*messages.Object {
+	if nodes := s.nodesWith(func(e *messages.ExternalCode) bool {
+		return !e.PinnedOnly && e.Declaration.GetSchedules() == s.Schedules
+	}); len(nodes) > 0 {
+		return nodes
+	}
+	return s.nodesWith(func(e *messages.ExternalCode) bool { return e.Declaration.GetSchedules() != "" })
+}
+
+// groupNodes lists nodes in a routing, and returns the group of each by its ID. Nodes are in the same
+// group if they are members of the same routes.
+func groupNodes(r *messages.QueueRouting, nodes []*messages.Object, members [][]*messages.Object) map[string]uint32 {
+	routesOf, numbers, groups := map[string]string{}, map[string]uint32{}, map[string]uint32{}
+	for i, route := range members {
+		for _, node := range route {
+			routesOf[node.Id] += fmt.Sprint(i, " ")
+		}
+	}
+	for _, node := range nodes {
+		r.Nodes = append(r.Nodes, node.Id)
+	}
+	slices.Sort(r.Nodes)
+	for _, id := range r.Nodes {
+		if _, known := numbers[routesOf[id]]; !known {
+			numbers[routesOf[id]] = uint32(len(numbers))
+		}
+		groups[id] = numbers[routesOf[id]]
+		r.Groups = append(r.Groups, groups[id])
+	}
+	return groups
+}
+
+// functionsLacking returns the processor's functions that a version does not have, sorted.
+func (s *versionSet) functionsLacking(view kv.View, v *messages.StoredVersion) (missing []string) {
+	has := functionNames(storedManifest(view, s.processor.Id, v).Functions)
+	for _, o := range Tasks(view, s.processor.Id) {
+		if _, found := slices.BinarySearch(has, o.GetTask().Function); !found {
+			missing = append(missing, o.GetTask().Function)
+		}
+	}
+	return sortedSet(missing)
+}
+
+// saveRouting stores the routing. It has its own record, because it changes with every node, but no
+// node's view does.
+func (c *change) saveRouting(s *versionSet) {
+	key, r := path(queueRoutings, s.processor.Id), s.routing(c)
+	if nodesDiffer(c, s.processor.Id) != (r != nil && !r.Uniform) {
+		c.touchAllViews()
+	}
+	if r == nil {
+		c.dropRecord(key)
+	} else if stored, _ := c.Get(key); !bytes.Equal(stored, encode(r)) {
+		c.Set(key, encode(r))
+	}
+}
+
+// storedRouting returns a processor's routing, or nil.
+func storedRouting(view kv.View, processor string) *messages.QueueRouting {
+	if _, ok := view.Get(path(queueRoutings, processor)); !ok {
+		return nil
+	}
+	return readRecord(view, path(queueRoutings, processor), new(messages.QueueRouting))
+}
+
+// nodesDiffer reports whether some queue runs on only some of a processor's nodes. Placement ignores
+// queues, so every node then needs all its spare slots.
+func nodesDiffer(view kv.View, processor string) bool {
+	r := storedRouting(view, processor)
+	return r != nil && !r.Uniform
+}
+
+// QueuesWithoutNode returns the Celery queues of an external processor that no ready node runs.
+func QueuesWithoutNode(view kv.View, processor string) (queues []string) {
+	for _, route := range storedRouting(view, processor).GetQueues() {
+		if route.Version == "" {
+			queues = append(queues, route.Name)
+		}
+	}
+	return queues
+}
+
+// QueueOf returns the Celery queue of an external processor's socket, or "" if it has none.
+func QueueOf(view kv.View, socket *messages.Object) string {
+	s := socket.GetSocket()
+	return queueroute.Of(storedRouting(view, s.GetProcessor()), socket.GetName(), s.GetFunction()).GetName()
+}
+
+// ServesQueue reports whether an external node runs a Celery queue while it is up.
+func ServesQueue(view kv.View, node *messages.Object, queue string) bool {
+	e := node.GetNode().GetExternal()
+	return e != nil && runsQueue(storedVersions(view, e.Processor), e, queue)
+}
