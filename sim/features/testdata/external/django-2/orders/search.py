@@ -1,0 +1,8 @@
+from celery import shared_task
+
+from .tasks import record
+
+
+@shared_task
+def reindex() -> None:
+    record("reindex")
