@@ -1,11 +1,15 @@
 package root
 
 import (
+	"cmp"
+	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -26,6 +30,36 @@ func TestSpawnReportsPinnedCommitAndBranchUnpins(t *testing.T) {
 	wants(t, s.run("spawn", "-n", "my.module", "-br", "main"), 0, "my.module.do_this\n")
 	if m := last[*messages.UpdateRequest](t, f); strings.Join(m.Fields, " ") != "processor.branch processor.commit" || m.Object.GetProcessor().Commit != "" {
 		t.Errorf("update: %v", m)
+	}
+}
+
+func TestOnlyTheDevFilesOfAMissingDirectoryAreReplaced(t *testing.T) {
+	for _, test := range []struct {
+		name, setting string
+		moved         bool
+		code          int
+	}{
+		{name: "moved", moved: true},
+		{name: "copied", code: 4},
+		{name: "moved after --replace", moved: true, setting: worktree.ReplacedKey, code: 4},
+	} {
+		t.Setenv("XDG_CACHE_HOME", t.TempDir())
+		old, now := t.TempDir(), t.TempDir()
+		store, err := worktree.StoreOf(old)
+		err = errors.Join(err, os.MkdirAll(store, 0o700), os.WriteFile(filepath.Join(store, code.WorkingDirectoryFile), []byte(old), 0o600))
+		_, initErr := worktree.Git(t.Context(), store, "init", "--quiet")
+		_, configErr := worktree.Git(t.Context(), store, "config", cmp.Or(test.setting, "flow.tracked"), "true")
+		if test.moved {
+			err = errors.Join(err, os.Remove(old))
+		}
+		if err := errors.Join(err, initErr, configErr); err != nil {
+			t.Fatal(err)
+		}
+		_, s := spawningShell(t)
+		s.run("spawn", "-g", worktree.FileURL(store), "-m", "my.module")
+		if r := s.run("spawn", "-g", worktree.FileURL(now), "-m", "my.module"); r.code != test.code || !strings.Contains(r.err, old) {
+			t.Errorf("%s: %+v", test.name, r)
+		}
 	}
 }
 

@@ -1,13 +1,21 @@
 package worktree
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/code/gitrepo"
+	"github.com/elasticcode/flow/messages"
 )
 
 // StoreOf returns the path of the private repository that dev uses for dir.
@@ -20,6 +28,52 @@ func StoreOf(dir string) (string, error) {
 // IsStore reports whether repository is one of dev's private repositories.
 func IsStore(repository string) bool {
 	return gitrepo.IsDevelopment(repository)
+}
+
+// These keys of a private repository's git configuration record that spawn has deployed a processor
+// that now runs the working files.
+const (
+	ReplacedKey   = "flow.replaced" // dev --replace has run
+	SpawnedPrefix = "flow.spawned-" // followed by the processor's ID
+)
+
+// DirectoryOf returns the directory whose files a local repository has, or "" if that is unknown. For a
+// private repository, that is the directory in which dev ran.
+func DirectoryOf(repository string) string {
+	at, err := url.Parse(repository)
+	if err != nil || at.Scheme != "file" || at.Host != "" {
+		return ""
+	}
+	if !IsStore(repository) {
+		return at.Path
+	}
+	dir, err := os.ReadFile(filepath.Join(at.Path, code.WorkingDirectoryFile))
+	if err != nil {
+		return ""
+	}
+	return string(dir)
+}
+
+// IsGone reports whether the directory of a local repository has been moved or deleted. A private
+// repository that has itself been deleted also counts.
+func IsGone(repository string) bool {
+	at, err := url.Parse(repository)
+	if err != nil || at.Scheme != "file" || at.Host != "" {
+		return false
+	}
+	_, err = os.Stat(cmp.Or(DirectoryOf(repository), at.Path))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// IsAbandoned reports whether dev alone has deployed a processor, from a directory that no longer exists.
+func IsAbandoned(ctx context.Context, processor *messages.Object) bool {
+	repository := processor.GetProcessor().GetGitrepo()
+	at, err := url.Parse(repository)
+	if err != nil || !IsStore(repository) || DirectoryOf(repository) == "" || !IsGone(repository) {
+		return false
+	}
+	keys, err := Git(ctx, at.Path, "config", "--file", filepath.Join(".git", "config"), "--list", "--name-only")
+	return err == nil && !slices.ContainsFunc(strings.Fields(keys), func(key string) bool { return key == ReplacedKey || key == SpawnedPrefix+processor.Id })
 }
 
 // HasSavesOf reports whether store is dev's private repository for the directory of repository.

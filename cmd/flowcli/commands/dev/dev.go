@@ -36,7 +36,7 @@ const op = "develop"
 // hasReplaced is the git configuration key that records that working files have replaced committed code.
 // After that, dev does not prune sockets, because they may have schedules and settings that spawn cannot
 // restore.
-const hasReplaced = "flow.replaced"
+const hasReplaced = worktree.ReplacedKey
 
 // devMarker is an empty file in each saved commit. It makes workers check durable functions (internal/worker).
 const devMarker = ".flow-dev"

@@ -18,8 +18,8 @@ import (
 // After --replace, a processor that spawn deployed looks like one that dev created. These keys of the
 // private repository's git configuration record the difference.
 const (
-	spawnedPrefix = "flow.spawned-" // followed by the ID of such a processor
-	tracksSpawned = "flow.tracked"  // those keys are complete
+	spawnedPrefix = worktree.SpawnedPrefix
+	tracksSpawned = "flow.tracked" // those keys are complete
 )
 
 // letterBatch is the limit of dead letters in one request.
@@ -48,7 +48,10 @@ func (d *development) recordSpawned(ctx context.Context) error {
 	unknown := d.setting(ctx, tracksSpawned) == "" && (noSaves != nil || d.setting(ctx, hasReplaced) != "")
 	for _, o := range all {
 		// In a monorepo, --replace can also apply to a processor of a repository above the directory.
-		if unknown && d.runsSaves(o) || !worktree.IsStore(o.GetProcessor().GetGitrepo()) {
+		// It can also apply to that of a moved directory, in which --replace has run.
+		repository := o.GetProcessor().GetGitrepo()
+		moved := !d.runsSaves(o) && worktree.IsGone(repository) && !worktree.IsAbandoned(ctx, o)
+		if unknown && d.runsSaves(o) || !worktree.IsStore(repository) || moved {
 			if _, err := d.git(ctx, "config", spawnedPrefix+o.Id, "true"); err != nil {
 				return err
 			}

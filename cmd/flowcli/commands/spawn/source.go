@@ -22,6 +22,10 @@ func (s *spawning) settleSource(ctx context.Context) error {
 	has, wants := there.Object.GetProcessor(), s.processor.GetProcessor()
 	s.retargets = s.sameTarget(has) && has.GetModule() != wants.Module
 	s.replaces = s.sameTarget(has) && worktree.HasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.Replace && s.areSavesOf(has)
+	if !s.replaces && s.sameTarget(has) && slices.Contains(s.paths, "processor.gitrepo") && worktree.DirectoryOf(wants.Gitrepo) != "" && worktree.IsAbandoned(ctx, there.Object) {
+		s.c.Notef("processor %s ran the files in %s, which no longer exists; it keeps its calls and state", s.processor.Name, worktree.DirectoryOf(has.GetGitrepo()))
+		s.replaces = true
+	}
 	if !s.replaces {
 		if err := s.settleSubfolder(ctx, has); err != nil {
 			return err
@@ -60,8 +64,10 @@ func (s *spawning) settleSource(ctx context.Context) error {
 }
 
 // areSavesOf reports whether dev is spawning the working files of the repository that the processor runs,
-// so that `spawn -g .` can switch back. The working files have none of its branches, tags or commits.
+// so that `spawn -g .` can switch back. A repository that is gone may have moved to dev's directory. The
+// working files have none of its branches, tags or commits.
 func (s *spawning) areSavesOf(has *messages.Processor) bool {
 	wants := s.processor.GetProcessor()
-	return s.sameTarget(has) && worktree.HasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
+	moved := s.WorkingFiles && worktree.IsGone(has.GetGitrepo())
+	return s.sameTarget(has) && (moved || worktree.HasSavesOf(wants.Gitrepo, has.GetGitrepo())) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
 }

@@ -393,7 +393,11 @@ func (s *spawning) sameCode(there *messages.Object) error {
 	if s.replaces || s.sameTarget(has) && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
 		return nil
 	}
-	return OtherCode{messages.Errorf(messages.Conflict, "spawn", "processor "+there.Name, "the processor already exists and runs module %s from %s", has.GetModule(), withoutUser(has.GetGitrepo())).
+	source := withoutUser(has.GetGitrepo())
+	if dir := worktree.DirectoryOf(source); dir != "" && worktree.IsStore(source) {
+		source = "the working files in " + dir
+	}
+	return OtherCode{messages.Errorf(messages.Conflict, "spawn", "processor "+there.Name, "the processor already exists and runs module %s from %s", has.GetModule(), source).
 		WithHint("choose another name with -n or --prefix NAME, or change the existing processor: flowcli update processor -n %s -g … -m …", there.Name), s.inSubfolder || s.areSavesOf(has)}
 }
 

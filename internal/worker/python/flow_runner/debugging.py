@@ -72,6 +72,22 @@ def redirect_pdb(address: str) -> None:
     pdb.Pdb = Pdb  # type: ignore[misc]
 
 
+class EditorOrPdb:
+    """The hook of breakpoint() after debugpy.listen. debugpy's own hook does nothing until an editor has attached."""
+
+    def __init__(self, debugpy: Any, editor_hook: Any) -> None:
+        self.debugpy, self.editor_hook = debugpy, editor_hook
+
+    @property
+    def __call__(self) -> Any:
+        """Selects the hook. A method would add a frame, in which both debuggers would stop."""
+        if self.debugpy.is_client_connected():
+            return self.editor_hook
+        if restore := getattr(sys.modules.get("pydevd_tracing"), "restore_sys_set_trace_func", None):
+            restore()  # debugpy's replacement for sys.settrace prints a warning
+        return pdb.set_trace
+
+
 def share_debugpy_port(is_main: bool) -> None:
     """Makes debugpy.listen open its port only in the main worker. Any other worker would fail to import the code."""
     debugpy: Any = importlib.import_module("debugpy")
@@ -82,7 +98,9 @@ def share_debugpy_port(is_main: bool) -> None:
         if not is_main:
             return endpoint
         await_free(endpoint)
-        return original(address, **named)
+        listening = original(address, **named)
+        sys.breakpointhook = EditorOrPdb(debugpy, sys.breakpointhook)
+        return listening
 
     debugpy.listen = listen
     if not is_main:

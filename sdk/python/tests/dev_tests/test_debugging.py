@@ -141,17 +141,32 @@ class Debugging(Development):
             self.assertIn("time limit", self.flowcli("run", "diner.endless", fails=True))
             dev.stop()
 
-    def test_debugpy(self) -> None:
+    def reserve_port(self) -> int:
         reserved = socket.socket()  # only a listener with SO_REUSEADDR can share its port
         self.addCleanup(reserved.close)
         reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         reserved.bind(("127.0.0.1", 0))
-        port = reserved.getsockname()[1]
+        return reserved.getsockname()[1]
+
+    def start_with_debugpy(self) -> Session:
+        packages = Path(importlib.util.find_spec("debugpy").origin).parents[1]
+        return self.start(f"flowcli dev --debug --env PYTHONPATH={packages}", terminal=True)
+
+    def test_breakpoint_stops_in_pdb_until_an_editor_attaches(self) -> None:
+        port = self.reserve_port()
+        file = self.python("bistro", f"import debugpy; debugpy.listen({port})" + PYTHON.replace("STOP", "breakpoint()"))
+        dev = self.start_with_debugpy()
+        dev.expect("Watching")
+        self.stop_everywhere("bistro", Pdb(dev, file), 100, 0)
+        self.stop_everywhere("bistro", Debugpy(port, file, []), 100, 0)
+        self.assertNotIn("settrace", dev.output)
+
+    def test_debugpy(self) -> None:
+        port = self.reserve_port()
         code = f"import debugpy; debugpy.listen({port})" + PYTHON
         file = self.python("deli", code.replace("STOP", "seen += 0"))
         lines = [number for number, line in enumerate(code.splitlines(), 1) if "STOP" in line]
-        packages = Path(importlib.util.find_spec("debugpy").origin).parents[1]
-        dev = self.start(f"flowcli dev --debug --env PYTHONPATH={packages}", terminal=True)
+        dev = self.start_with_debugpy()
         self.check(dev, file, lambda: Debugpy(port, file, lines))
         self.assertEqual(self.call("deli.nested"), "true")
 

@@ -51,8 +51,23 @@ class Editing(Development):
 
         dev.stop()
         self.repository = self.repository.rename(self.repository.with_name("moved"))
-        self.follow(self.start("flowcli dev --env-file .env"), "delete processor bistro")
+        self.start("flowcli dev --env-file .env").expect("(?s)which no longer exists.*Watching")
         self.assertIn("red", self.call("bistro.tasks.colour"))
+
+    def test_a_moved_project_keeps_its_state_but_a_copy_cannot_take_it(self) -> None:
+        self.init("kiosk")
+        dev = self.start("flowcli dev")
+        dev.expect("Watching")
+        self.assertEqual(self.call("kiosk.Cart.add", "ada", "tea"), "1")
+        dev.stop()
+        original, self.repository = self.repository, Path(shutil.copytree(self.repository, self.repository.with_name("copy")))
+        self.start("flowcli dev").expect(f"already exists and runs module kiosk from the working files in {original.resolve()}")
+        shutil.rmtree(original)
+        dev = self.start("flowcli dev")
+        dev.expect("Watching")
+        self.assertEqual(self.call("kiosk.Cart.add", "ada", "tea"), "2")
+        dev.stop()
+        self.start("flowcli dev --reset").expect("(?s)Deleted processor kiosk.*Watching")
 
     def test_typescript(self) -> None:
         self.init("bakery", "typescript")
