@@ -199,6 +199,7 @@ func (m *membership) poll(ctx context.Context) error {
 	m.servers = v.Servers
 	m.mu.Unlock()
 	wake.Up(m.serversChanged)
+	m.noteName(v)
 	if err := m.noteVersion(v); err != nil {
 		return err
 	}

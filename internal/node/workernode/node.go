@@ -53,6 +53,7 @@ type workerNode struct {
 	guard  *guard.Guard // issues the tokens of functions
 
 	view    atomic.Pointer[messages.WorkerView] // nil until the first has arrived
+	given   atomic.Pointer[string]              // the name in the latest view that had one
 	leaving atomic.Bool
 
 	loaded atomic.Bool // an external node has loaded its app
@@ -143,7 +144,7 @@ func (w *workerNode) open(ctx context.Context, c *shutdown.Closers, level uint32
 		return err
 	}
 	self, id := w.place.Directory.Identity(), w.key.ID(w.token)
-	w.log = w.log.With("node", self.Name)
+	w.log = slog.New(namedHandler{w.log.Handler(), w.printedName})
 	isolation, err := runner.Isolation(w.config, w.place, w.log)
 	if err != nil {
 		return err
@@ -262,16 +263,4 @@ func (w *workerNode) announceLeave(ctx context.Context, done bool) {
 	if _, err := w.request(ctx, cluster.KindLeave, &messages.WorkerLeaveRequest{Boot: w.info.Boot, Done: done}); err != nil {
 		w.log.Warn("cannot tell the servers that this node is leaving", "error", err)
 	}
-}
-
-// name returns the name that the network has given the node.
-func (w *workerNode) name() string {
-	if node := w.view.Load().GetNode(); node != nil && w.config.Name == "" {
-		return node.Name
-	}
-	return w.info.Name
-}
-
-func (w *workerNode) say(format string, args ...any) {
-	fmt.Fprintf(w.config.Announce, "node %s: %s\n", w.name(), fmt.Sprintf(format, args...))
 }
