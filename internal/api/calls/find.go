@@ -8,6 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
@@ -42,7 +43,8 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 	if m.Type != "" && len(states) == 0 && !m.Unfinished {
 		states = statesWithErrors
 	}
-	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: states, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})
+	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: states, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since,
+		Tags: m.Tags, NoSteps: m.NoSteps})
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +56,7 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
-	search := &search{service: s, query: &messages.FindQuery{List: query, Text: m.Text, Type: m.Type, Until: m.Until}, rows: rows}
+	search := &search{service: s, query: &messages.FindQuery{List: query, Text: m.Text, Type: m.Type, Until: m.Until, MailboxKey: m.MailboxKey}, rows: rows}
 	for _, group := range groups {
 		search.parts = append(search.parts, &partitionScan{group: group, place: begin[group], reached: math.MaxInt64})
 	}
@@ -102,7 +104,9 @@ func (s *search) page(ctx context.Context, end time.Time) (*messages.FindCallsRe
 			if next == nil {
 				break
 			}
-			response.Calls = append(response.Calls, Info(next.found[0]))
+			if key := s.query.MailboxKey; key == "" || key == next.found[0].MailboxKey { // older nodes ignore the key
+				response.Calls = append(response.Calls, Info(next.found[0]))
+			}
 			next.place, next.found = placeOf(next.found[0]), next.found[1:]
 		}
 		if len(response.Calls) == s.rows || s.over() {
@@ -157,10 +161,9 @@ func (s *search) look(ctx context.Context) error {
 			if p.read {
 				p.place = p.behind
 			}
-			list := &messages.ListCallsRequest{Socket: s.query.List.Socket, States: s.query.List.States, Unfinished: s.query.List.Unfinished,
-				Tracking: s.query.List.Tracking, Since: s.query.List.Since, Sight: s.query.List.Sight, Rows: int32(s.rows), PageToken: p.place}
-			answer, err := s.service.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(p.group), Index: p.after, Query: &messages.QueryRequest_Find{
-				Find: &messages.FindQuery{List: list, Text: s.query.Text, Type: s.query.Type, Until: s.query.Until}}})
+			query := proto.CloneOf(s.query)
+			query.List.Rows, query.List.PageToken = int32(s.rows), p.place
+			answer, err := s.service.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(p.group), Index: p.after, Query: &messages.QueryRequest_Find{Find: query}})
 			if err != nil {
 				return err
 			}

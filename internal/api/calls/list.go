@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"errors"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -54,7 +55,12 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 	if err := pages.skip(bounded, skip); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
-	calls, err := pages.take(bounded, rows, m.Results)
+	var calls []*messages.Call
+	if m.NoSteps || m.Roots {
+		calls, err = pages.takeSparse(bounded, rows, m.Results, time.Now().Add(searchPageTimeout))
+	} else {
+		calls, err = pages.take(bounded, rows, m.Results)
+	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
@@ -95,6 +101,9 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 		return 0, 0, messages.Errorf(messages.Invalid, op, "calls", "invalid page %d: page numbers start at 1", m.Page)
 	case m.Page > 1 && m.PageToken != "":
 		return 0, 0, messages.Errorf(messages.Invalid, op, "calls", "a page token and a page number cannot be used together")
+	case m.Page > 1 && (m.NoSteps || m.Roots):
+		return 0, 0, messages.Errorf(messages.Invalid, op, "calls", "a page number cannot be used with the filters \"noSteps\" and \"roots\"").
+			WithHint("use the page token from the previous page")
 	case m.Page > 1:
 		skip = int(m.Page-1) * rows
 	}
@@ -104,7 +113,8 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 // callQuery is the request as a partition gets it: the socket by its id, the
 // rest checked.
 func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
-	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal, Name: m.Name}
+	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal, Name: m.Name,
+		NoSteps: m.NoSteps, Roots: m.Roots}
 	for _, word := range m.States {
 		if _, ok := stateOf(word); !ok {
 			return nil, messages.Errorf(messages.Invalid, op, "calls", "unknown state %q", word).

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 
 	"google.golang.org/protobuf/proto"
@@ -35,6 +36,8 @@ type partitionCursor struct {
 	gates  int64 // messages that wait at gates
 	sent   int64 // messages that are under way from there
 	asOf   uint64
+
+	reached int64 // in a sparse list, when the last examined call was received; 0 if that is unknown
 }
 
 func newMerge(cluster backend.Cluster, query *messages.ListCallsRequest, groups []messages.GroupID, begin PageToken, after []*messages.Position) *merge {
@@ -213,9 +216,9 @@ func (m *merge) before(a, b *messages.Call) bool {
 	return bytes.Compare(a.Id, b.Id) > 0
 }
 
-// more says whether there is a row behind those that were taken.
+// more reports whether rows can follow those that were taken.
 func (m *merge) more() bool {
-	return m.first(func(p *partitionCursor) *messages.Call { return head(p.ahead) }) != nil
+	return slices.ContainsFunc(m.parts, func(p *partitionCursor) bool { return len(p.ahead) > 0 || p.behind != "" })
 }
 
 func (m *merge) total() (n int64) {

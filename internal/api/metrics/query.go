@@ -27,6 +27,7 @@ type series struct {
 	name            string
 	rows            metric.Intervals
 	queued, running int64
+	steps           []*messages.StepMetrics
 }
 
 func (s *series) summary() *metric.Row {
@@ -62,6 +63,8 @@ func (s *Service) query(ctx context.Context, op string, m *messages.QueryMetrics
 		return nil, messages.Errorf(messages.Invalid, op, "", "the field \"busiest\" must be between 0 and %d, got %d", maxBusiest, m.Busiest)
 	case m.Busiest > 0 && len(m.Sockets) > 0:
 		return nil, messages.Errorf(messages.Invalid, op, "", "the fields \"busiest\" and \"sockets\" cannot be used together")
+	case m.Steps && len(m.Sockets) == 0:
+		return nil, messages.Errorf(messages.Invalid, op, "", "the field \"steps\" needs the field \"sockets\"")
 	}
 	w, err := windowOf(op, m, now())
 	if err != nil {
@@ -76,6 +79,7 @@ func (s *Service) query(ctx context.Context, op string, m *messages.QueryMetrics
 	case m.Busiest > 0:
 		found, err = r.busiest(bounded, sc, w, int(m.Busiest))
 	default:
+		sc.steps = m.Steps
 		found, err = r.readAligned(bounded, sc, len(m.Sockets) == 0, w)
 	}
 	return found, rpc.Annotate(ctx, err, op, "")
@@ -96,7 +100,11 @@ func (r *reader) readAligned(ctx context.Context, sc *scope, total bool, w windo
 func (r *reader) read(ctx context.Context, sc *scope, total bool, w window) (*result, error) {
 	found := &result{scope: sc, total: total, window: w, resolution: metric.Minute}
 	byID := map[string]*series{}
-	batch := max(1, maxRowsPerQuery/int((w.until-w.since)/w.step))
+	rows := int((w.until - w.since) / w.step)
+	if sc.steps {
+		rows += messages.MaxMeasuredSteps + 1
+	}
+	batch := max(1, maxRowsPerQuery/rows)
 	if total {
 		found.series, batch = []*series{{rows: metric.Intervals{}}}, messages.MaxMetricSockets
 	} else {
@@ -111,7 +119,9 @@ func (r *reader) read(ctx context.Context, sc *scope, total bool, w window) (*re
 			batches = [][]string{nil}
 		}
 		for _, some := range batches {
-			stored, err := r.stored(ctx, group, w.query(some, total && !sc.all))
+			q := w.query(some, total && !sc.all)
+			q.Steps = sc.steps
+			stored, err := r.stored(ctx, group, q)
 			if err != nil {
 				return err
 			}
@@ -144,7 +154,27 @@ func (s *series) add(stored *messages.StoredSeries, w window) error {
 	}
 	s.queued += stored.Queued
 	s.running += stored.Running
+	if err == nil {
+		s.steps, err = stepsOf(stored.Steps, w.since)
+	}
 	return err
+}
+
+// stepsOf converts the sums of a function's steps, and sorts them by their total duration.
+func stepsOf(stored []*messages.StoredStep, since int64) (steps []*messages.StepMetrics, _ error) {
+	spent := map[string]uint64{}
+	for _, step := range stored {
+		rows, err := metric.DecodeRows(step.Row)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			row.Start, spent[step.Name] = since, row.Duration.Sum
+			steps = append(steps, &messages.StepMetrics{Name: step.Name, Summary: pointOf(row)})
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b *messages.StepMetrics) int { return cmp.Compare(spent[b.Name], spent[a.Name]) })
+	return steps, nil
 }
 
 // busiest reads the n sockets of a scope that have the most calls in a window. It avoids reading
@@ -210,7 +240,7 @@ func (r *result) report(previous *result) *messages.MetricsReport {
 		}
 	}
 	for _, s := range r.series {
-		one := &messages.MetricSeries{Socket: s.name, Summary: pointOf(s.summary()), Queued: s.queued, Running: s.running}
+		one := &messages.MetricSeries{Socket: s.name, Summary: pointOf(s.summary()), Queued: s.queued, Running: s.running, Steps: s.steps}
 		one.Summary.At = w.since
 		for _, row := range s.rows.Sorted() {
 			if old := sent[s.name][row.Start]; old == nil || old.Events() != row.Events() {

@@ -43,6 +43,7 @@ type scope struct {
 	partitions []messages.GroupID
 	all        bool               // every socket is included, and sockets is empty
 	sockets    []*messages.Object // in the order of the request
+	steps      bool               // the steps of durable functions are included
 }
 
 // scopeOf finds the sockets with the given names or IDs. Without names, the scope has all sockets

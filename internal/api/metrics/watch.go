@@ -78,7 +78,7 @@ func (s *Service) refresh(ctx context.Context, m *messages.QueryMetricsRequest, 
 	if err != nil {
 		return nil, err
 	}
-	if w = w.aligned(metric.Minute); w.step != previous.window.step || m.Busiest > 0 && w.until != previous.window.until {
+	if w = w.aligned(metric.Minute); w.step != previous.window.step || m.Steps || m.Busiest > 0 && w.until != previous.window.until {
 		return s.query(ctx, watchOp, m)
 	}
 	recent := w

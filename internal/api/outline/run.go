@@ -152,7 +152,11 @@ func stepOf(call *messages.CallInfo) *step {
 	case call.Workflow != "":
 		s.detail = ", by a workflow of its own  (flowcli workflow show " + call.Workflow + ")"
 	case call.Finished != 0 && call.Started != 0:
-		took := (time.Duration(call.Finished-call.Started) * time.Microsecond).Round(100 * time.Microsecond)
+		began := call.Started
+		if call.Kind.Durable() { // Started is only the start of the last turn
+			began = max(call.Received, call.NotBefore)
+		}
+		took := (time.Duration(call.Finished-began) * time.Microsecond).Round(100 * time.Microsecond)
 		if s.detail = " in " + took.String(); call.State != "finished" {
 			s.detail = " after " + took.String()
 		}
@@ -161,7 +165,7 @@ func stepOf(call *messages.CallInfo) *step {
 		// history decides.
 		s.taken = call.Started == 0 && !call.IsWorkflow || slices.ContainsFunc(call.Events, func(e *messages.Event) bool { return e.Name == "taken" })
 	case strings.HasPrefix(call.Waiting, call.State+" "): // running on node …
-		s.detail = call.Waiting[len(call.State):]
+		s.detail = call.WaitReason()[len(call.State):]
 	case call.Waiting != "":
 		s.detail = ": " + call.Waiting
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
 )
 
 // metrics checks that the rows of metrics are well-formed, and that a compaction is scheduled while
@@ -16,6 +17,12 @@ func (c *check) metrics() {
 	for _, k := range c.sockets {
 		heads[k.Number] = &k.Metrics
 		c.that(k.Stage < socket.Removed || !k.Metrics.Started(), "socket %s is at stage %d, but has metrics", k.ID, k.Stage)
+		steps := metric.Steps(c.view, k.Number)
+		c.that(len(steps) <= messages.MaxMeasuredSteps+1 && (len(steps) == 0 || k.Metrics.Started()), "socket %s has metrics for %d names of steps", k.ID, len(steps))
+		for _, step := range steps {
+			heads[step.Series] = &step.Head
+			c.that(metric.HasStep(c.view, step.Series), "the metrics of step %q of socket %s have no number", step.Name, k.ID)
+		}
 	}
 	if err := store.Check(c.view, heads); err != nil {
 		c.errs = append(c.errs, err)

@@ -24,6 +24,7 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 	l := newListing(view, q.List)
 	l.search = &search{kind: q.Type, texts: spellings(q.Text)}
 	page := &messages.CallPage{Total: int64(l.total())}
+	l.search.key, l.omit = q.MailboxKey, newOmission(q.List) // the total includes the calls that these skip
 	from, ok := l.from(cursor)
 	if !ok {
 		return page
@@ -40,6 +41,9 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 		return len(page.Calls) < rows
 	})
 	page.Looked, page.Reached = l.search.looked, l.search.reached
+	if l.omit != nil {
+		l.omit.finish(view, page)
+	}
 	return page
 }
 
@@ -65,6 +69,7 @@ func FindAlternates(view kv.View, q *messages.KeyQuery, now int64) *messages.Cal
 // search is the query and progress of FindCalls.
 type search struct {
 	kind  string   // error type; empty matches any
+	key   string   // mailbox key; empty matches any
 	texts [][]byte // lowercase alternatives, one of which must occur; empty matches any call
 
 	looked  int64
@@ -117,7 +122,7 @@ func (s *search) finds(view kv.View, rec *call.Record) bool {
 		return true
 	}
 	s.reached = rec.Received
-	if s.kind != "" && !rec.Error.IsA(s.kind) {
+	if s.kind != "" && !rec.Error.IsA(s.kind) || s.key != "" && rec.MailboxKey != s.key {
 		return false
 	}
 	if len(s.texts) == 0 {

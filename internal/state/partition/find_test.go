@@ -24,6 +24,17 @@ func found(w *World, q *messages.FindQuery) (names []string, looked int64) {
 	return nil, 0
 }
 
+func TestCallsAreFoundByMailboxKey(t *testing.T) {
+	w := DurableWorld(t)
+	w.Method("add", messages.FunctionKind_FUNCTION_METHOD)
+	w.Invoke("add", "ada", "first")
+	w.Invoke("add", "adam", "second")
+	page := partition.FindCalls(w.State, &messages.FindQuery{List: &messages.ListCallsRequest{Rows: 10}, MailboxKey: "ada"}, nil, w.Now)
+	if len(page.Calls) != 1 || page.Calls[0].MailboxKey != "ada" {
+		t.Errorf("found %v", page.Calls)
+	}
+}
+
 func TestCallsAreFoundByText(t *testing.T) {
 	w := NewWorld(t)
 	w.Socket("A")

@@ -40,6 +40,7 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 	if !q.NoTotal {
 		page.Total = int64(l.total())
 	}
+	l.omit = newOmission(q)
 	rows := int(q.Rows)
 	if rows <= 0 {
 		rows = defaultRows
@@ -61,6 +62,9 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 		page.Calls = append(page.Calls, rec.Call)
 		return len(page.Calls) < rows
 	})
+	if l.omit != nil {
+		l.omit.finish(view, page)
+	}
 	return page
 }
 
@@ -78,6 +82,7 @@ type listing struct {
 	first  uint64          // place from which on calls are listed; 0: all
 	sight  *messages.Sight // of who may not see all; nil: of who may
 	search *search         // nil: nothing else is looked for
+	omit   *omission       // nil unless steps or other child calls are skipped
 }
 
 func newListing(view kv.View, q *messages.ListCallsRequest) *listing {
@@ -224,10 +229,13 @@ func (l *listing) indexed() bool {
 	if len(l.tags) > 1 || len(l.tags) == 1 && (l.socket != "" || l.states != every || !l.run.IsZero()) {
 		return false
 	}
-	return l.sight == nil && l.search == nil && l.name == "" && (l.run.IsZero() || l.socket == "" && l.states == every)
+	return l.sight == nil && l.search == nil && l.omit == nil && l.name == "" && (l.run.IsZero() || l.socket == "" && l.states == every)
 }
 
 func (l *listing) matches(rec *call.Record) bool {
+	if l.omit.skips(rec) {
+		return false
+	}
 	return l.indexed() || l.ofSocket(rec) && l.states.has(rec.State) && l.inRun(rec) && rec.HasTags(l.tags) && l.sees(rec) && l.search.finds(l.view, rec)
 }
 
@@ -246,6 +254,9 @@ func (l *listing) inRun(rec *call.Record) bool {
 func (l *listing) most() int {
 	if l.search != nil {
 		return maxSearched
+	}
+	if l.omit != nil {
+		return maxOmitted
 	}
 	return maxExamined
 }

@@ -55,6 +55,9 @@ func Metrics(view kv.View, q *messages.MetricsQuery, now int64) *messages.Stored
 			series.Queued += backlog(k)
 			series.Running += int64(k.Counts.Running)
 		}
+		if q.Steps && !q.Sum {
+			series.Steps = stepMetrics(view, id, since, until)
+		}
 		if !q.Sum {
 			finish()
 		}
@@ -63,6 +66,24 @@ func Metrics(view kv.View, q *messages.MetricsQuery, now int64) *messages.Stored
 		finish()
 	}
 	return response
+}
+
+// stepMetrics sums the rows of a durable function's steps by name. It omits names without rows.
+func stepMetrics(view kv.View, id string, since, until int64) (all []*messages.StoredStep) {
+	k, ok := socket.Load(view, messages.StepSocket(id), nil)
+	if !ok {
+		return nil
+	}
+	for _, step := range metric.Steps(view, k.Number) {
+		var sum metric.Row
+		for row := range step.Rows(view, step.Series, since, until) {
+			sum.Add(row)
+		}
+		if !sum.Empty() {
+			all = append(all, &messages.StoredStep{Name: step.Name, Row: sum.Append(nil)})
+		}
+	}
+	return all
 }
 
 // backlog returns the number of a socket's queued calls that are neither delayed nor suspended.

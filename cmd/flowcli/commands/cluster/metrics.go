@@ -32,9 +32,14 @@ p50, p95 and p99 are percentiles of the calls' durations. Queue p95 is the 95th 
 of the time that calls waited to start. Percentiles are accurate to within 6.25%. In JSON,
 YAML, CSV and TSV, they are given in seconds.
 
+In a terminal, a durable function also gets a table of its steps, with the longest total
+duration first. --steps prints only that table, in any format. Up to 64 step names of each
+function have a row of their own.
+
 With --watch and -o jsonl, the command prints an interval again whenever it changes.`,
 		Example: `flowcli metrics
 flowcli metrics billing.charge --since 7d --step 1d
+flowcli metrics trips.book --steps
 flowcli metrics --busiest 10 --since 24h
 flowcli metrics billing.charge --watch -o jsonl`,
 		Args:              cobra.ArbitraryArgs,
@@ -46,6 +51,7 @@ flowcli metrics billing.charge --watch -o jsonl`,
 	flags.Var(until, "until", "end of the range, in the same forms as --since (default now)")
 	flags.Var(step, "step", "length of each interval, such as 5min or 1h (by default, the time range is divided into at most about 120 intervals)")
 	busiest := flags.Int("busiest", 0, "show only the NUMBER sockets with the most calls, one per row; NUMBER can be up to 100")
+	steps := flags.Bool("steps", false, "show the steps of the given durable functions, one name per row")
 	watch := flags.Bool("watch", false, "keep running, and print the metrics again when they change")
 	cmd.RunE = func(cmd *cobra.Command, sockets []string) error {
 		invalid := func(reason string) error {
@@ -56,6 +62,8 @@ flowcli metrics billing.charge --watch -o jsonl`,
 			return invalid("--busiest must be between 1 and 100")
 		case *busiest > 0 && len(sockets) > 0:
 			return invalid("--busiest cannot be used together with socket names")
+		case *steps && len(sockets) == 0:
+			return invalid("--steps needs the socket of a durable function")
 		case *watch && flags.Changed("until"):
 			return invalid("--watch and --until cannot be used together")
 		}
@@ -65,13 +73,14 @@ flowcli metrics billing.charge --watch -o jsonl`,
 		if since.Ago > 0 && request.Until == 0 { // so that the range moves with --watch
 			request.Since = -since.Ago.Microseconds()
 		}
+		request.Steps = *steps || len(sockets) > 0 && c.HumanReadable() && !c.Structured()
 		net, err := c.Connect()
 		if err != nil {
 			return err
 		}
-		show := func() error { return showMetrics(cmd.Context(), c, net, request) }
+		show := func() error { return showMetrics(cmd.Context(), c, net, request, *steps) }
 		switch {
-		case *watch && c.DocumentFormat == cli.FormatJSONLines:
+		case *watch && !*steps && c.DocumentFormat == cli.FormatJSONLines:
 			return streamMetrics(cmd.Context(), c, net, request)
 		case *watch:
 			return c.Watch(cmd.Context(), show)
@@ -81,16 +90,23 @@ flowcli metrics billing.charge --watch -o jsonl`,
 	return cmd
 }
 
-func showMetrics(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.QueryMetricsRequest) error {
+func showMetrics(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.QueryMetricsRequest, onlySteps bool) error {
 	report, err := net.Metrics(ctx, request)
 	if err != nil {
 		return err
 	}
 	noteMetricsLimits(c, request, report)
-	if c.Structured() {
+	switch {
+	case onlySteps:
+		return showSteps(c, report)
+	case c.Structured():
 		return c.WriteList(metricsLines(request, report), metricsDocument(report))
 	}
-	return metricsTable(c, request, report)
+	if err := metricsTable(c, request, report); err != nil || !hasSteps(report) {
+		return err
+	}
+	c.WriteTitle("Steps")
+	return stepsTable(c, report)
 }
 
 // noteMetricsLimits explains on stderr why a report has less than was requested.

@@ -26,6 +26,7 @@ func (ctx *Context) RecordRetry(k *socket.Socket, c *messages.Call) {
 	own, total := ctx.openRows(k, c)
 	if own != nil {
 		own.Retried++
+		ctx.recordStep(k, c, func(row *metric.Row) { row.Retried++ })
 	}
 	if total != nil {
 		total.Retried++
@@ -39,6 +40,7 @@ func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
 		return
 	}
 	own.Count(c)
+	ctx.recordStep(k, c, func(row *metric.Row) { row.Count(c) })
 	if c.State != messages.CallState_CANCELLED {
 		k.Metrics.LastFailed = c.State != messages.CallState_FINISHED
 	}
@@ -49,6 +51,19 @@ func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
 	default:
 		total.Count(c)
 	}
+}
+
+// recordStep updates the current row for a step's name. It does nothing for other calls.
+func (ctx *Context) recordStep(k *socket.Socket, c *messages.Call, update func(*metric.Row)) {
+	if !c.Kind.IsStep() || ctx.Partition.Level < messages.LevelStepMetrics {
+		return
+	}
+	step, dropped := metric.OpenStep(ctx.Tx, k.Number, c.Step.GetClosure().GetName(), ctx.Now)
+	if dropped && ctx.Partition.Metrics.Bytes > 0 {
+		ctx.scheduleCompaction(ctx.Now)
+	}
+	update(ctx.openRow(step.Series, &step.Head))
+	step.Save(ctx.Tx)
 }
 
 // openRows returns the current rows of a socket and of the partition's total. A row is nil if the
@@ -77,6 +92,9 @@ func (ctx *Context) DropMetrics(k *socket.Socket) {
 		ctx.scheduleCompaction(ctx.Now)
 	}
 	k.Metrics = metric.Head{}
+	for _, step := range metric.Steps(ctx.Tx, k.Number) {
+		step.Drop(ctx.Tx)
+	}
 }
 
 // scheduleCompaction schedules a compaction for the first full hour that is neither
@@ -103,7 +121,12 @@ func (ctx *Context) CompactMetrics(t timer.Timer) int {
 	} else {
 		pass = metric.Compaction{Pressure: int(t.Target[0]), From: []byte(t.Target[1:])}
 	}
-	removed := func(series uint32) bool { return series != metric.Total && socket.IsRemoved(ctx.Tx, series) }
+	removed := func(series uint32) bool {
+		if metric.IsStep(series) {
+			return !metric.HasStep(ctx.Tx, series)
+		}
+		return series != metric.Total && socket.IsRemoved(ctx.Tx, series)
+	}
 	if !store.Compact(ctx.Tx, &pass, ctx.Now, maxCompactedRows, removed) {
 		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.CompactMetrics, Target: string(append([]byte{byte(pass.Pressure)}, pass.From...))})
 	}

@@ -1,9 +1,10 @@
 // Package metric stores the counts and times of each socket's calls, for 90 days.
 //
-// A series is the history of one socket, or of all function calls in a partition. It consists of
-// rows, each for one interval. The row of the latest minute is open, and is stored in a record that
-// calls rewrite anyway. Closed rows have keys of their own, and are merged into longer intervals as
-// they age. Every completed call, except a draft, is in exactly one row of its socket's series.
+// A series is the history of one socket, of the steps with one name, or of all function calls in a
+// partition. It consists of rows, each for one interval. The row of the latest minute is open, and a
+// socket stores it in a record that calls rewrite anyway. Closed rows have keys of their own, and are
+// merged into longer intervals as they age. Every completed call, except a draft, is in exactly one
+// row of its socket's series.
 package metric
 
 import (

@@ -14,7 +14,7 @@ import (
 
 // prefix starts the keys of closed rows:
 //
-//	M/ series(4) tier(1) start(4)   a Row; series is a socket's number or Total, and start is in minutes
+//	M/ series(4) tier(1) start(4)   a Row; series is a socket's number, a Step's or Total, and start is in minutes
 const prefix = "M/"
 
 // Total is the number of the series that counts all function calls. Socket numbers start at 1.
