@@ -108,7 +108,7 @@ func (e *CallError) Error() string {
 	} else if f != nil { // "expired" is the state, and its type
 		text += ": " + f.Message
 	} else if e.Call.GetWaiting() != "" {
-		text += ": " + e.Call.GetWaiting()
+		text += ": " + e.Call.WaitReason()
 	}
 	return text
 }

@@ -39,7 +39,7 @@ func TestRunningTasks(t *testing.T) {
 	slow := promptly(t, 2*time.Second, func() (out Output) {
 		eventually(t, "the call to be accepted within the timeout", func() bool {
 			out = try(t, w, address, "", append(run, "--timeout", "500ms")...)
-			return strings.Contains(out.Stderr, "flowcli task result ")
+			return strings.Contains(out.Stderr, "flowcli call result ")
 		})
 		return out
 	})

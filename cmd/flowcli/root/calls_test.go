@@ -149,12 +149,12 @@ func TestHowACallEndsIsTheExitCode(t *testing.T) {
 		}, nil, 1, []string{"of " + doThis + " failed: ValueError: bad", "Traceback (most recent call last)"}},
 		"cancelled":   {func(c *messages.CallInfo) { c.State, c.Result = "cancelled", nil }, nil, 1, []string{"was cancelled"}},
 		"expired":     {func(c *messages.CallInfo) { c.State, c.Result = "expired", nil }, nil, 1, []string{"expired"}},
-		"not ended":   {func(c *messages.CallInfo) { c.State, c.Waiting, c.Result = "queued", "no worker", nil }, nil, 6, []string{"queued (no worker)", "flowcli task result 0193a1b2"}},
+		"not ended":   {func(c *messages.CallInfo) { c.State, c.Waiting, c.Result = "queued", "no worker", nil }, nil, 6, []string{"queued (no worker)", "flowcli call result 0193a1b2"}},
 		"invalid":     {nil, messages.Errorf(messages.Invalid, "run", doThis, "wrong arguments for do_this(message, *args)"), 2, []string{"do_this(message, *args)"}},
 		"not found":   {nil, messages.Errorf(messages.NotFound, "run", doThis, "gone"), 3, []string{"gone"}},
 		"conflict":    {nil, messages.Errorf(messages.Conflict, "run", doThis, "the key was used"), 4, []string{"the key was used"}},
-		"unavailable": {nil, messages.Errorf(messages.Unavailable, "run", doThis, "no leader"), 5, []string{"no leader", "--id"}},
-		"deadline":    {nil, messages.Errorf(messages.Deadline, "run", doThis, "too late"), 6, []string{"too late", "--id"}},
+		"unavailable": {nil, messages.Errorf(messages.Unavailable, "run", doThis, "no leader"), 5, []string{"no leader", "--key"}},
+		"deadline":    {nil, messages.Errorf(messages.Deadline, "run", doThis, "too late"), 6, []string{"too late", "--key"}},
 		"denied":      {nil, messages.Errorf(messages.Denied, "run", doThis, "not yours"), 7, []string{"not yours"}},
 		"exhausted":   {nil, messages.Errorf(messages.Exhausted, "run", doThis, "the mailbox is full"), 8, []string{"the mailbox is full"}},
 	} {
@@ -282,7 +282,7 @@ func TestInterruptedCallSaysHowToGoOn(t *testing.T) {
 		return nil, messages.Errorf(messages.Unavailable, "run", "", "gone")
 	}
 	r := s.runWith(ctx, strings.NewReader(""), "task", "run", "-s", doThis, "-d", "1", "--id", "mine")
-	complains(t, r, 130, "interrupted", "--id mine")
+	complains(t, r, 130, "interrupted", "--key mine")
 }
 
 func TestInterruptedChangeSaysThatItMayHaveBeenDone(t *testing.T) {
@@ -313,7 +313,7 @@ func TestANodeThatDoesNotAnswerInTime(t *testing.T) {
 		<-over
 		return nil, messages.Errorf(messages.Unavailable, "run", doThis, "too late")
 	}
-	complains(t, s.run("run", doThis, "--no-wait", "--timeout", "50ms", "--id", "mine"), 6, "timed out waiting for a response (--timeout 50ms)", "--id mine")
+	complains(t, s.run("run", doThis, "--no-wait", "--timeout", "50ms", "--id", "mine"), 6, "timed out waiting for a response (--timeout 50ms)", "--key mine")
 }
 
 func TestWhatTheNetworkSaysToDoComesFirst(t *testing.T) {
@@ -321,7 +321,7 @@ func TestWhatTheNetworkSaysToDoComesFirst(t *testing.T) {
 	s.fake.answer = func(*messages.RunRequest) (*messages.CallInfo, error) {
 		return nil, messages.Errorf(messages.Unavailable, "read the model", "", "node a has not joined a network yet").WithHint("start the others")
 	}
-	complains(t, s.run("run", doThis, "--id", "mine"), 5, "has not joined", "Hint: start the others; then repeat the command with --id mine")
+	complains(t, s.run("run", doThis, "--key", "mine"), 5, "has not joined", "Hint: start the others; then repeat the command with --key mine")
 }
 
 func TestPriorityOutOfRangeIsRefusedWithTheRange(t *testing.T) {

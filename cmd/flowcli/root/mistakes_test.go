@@ -29,7 +29,7 @@ func TestUnknownCommandsGetHints(t *testing.T) {
 		"schedule add x":                       "update socket NAME --scheduled",
 		"workflow signal x":                    "flowcli approve",
 		"workflow stop x":                      "workflow cancel",
-		"workflow wait x":                      "task result",
+		"workflow wait x":                      "call result",
 		"task run -s a.b --json-lines x.jsonl": "< x.jsonl",
 		"workflow show x 0.3":                  "--path 0.3",
 		"workflow run a.yaml b.csv":            "--lines b.csv",

@@ -30,7 +30,7 @@ func waitsFor(f *fake, interruptHint bool, waits ...string) {
 		if strings.HasPrefix(now, "running") {
 			state = "running"
 		}
-		return &messages.CallInfo{Id: call.Id, Socket: call.Socket, State: state, Waiting: now}
+		return &messages.CallInfo{Id: call.Id, Socket: call.Socket, State: state, Waiting: now, Attempts: 1}
 	}
 }
 
@@ -38,7 +38,7 @@ func TestPeopleAreToldOnceWhatACallWaitsFor(t *testing.T) {
 	s := newShell(t, socketIn())
 	waitsFor(s.fake, false, "building environment\ninstalling numpy", "building environment\ninstalling numpy", "retry in 3 s", "retry in 2 s", "paused", "running on node a, attempt 1", "")
 	r := s.run("run", doThis, "1")
-	want := "waiting: building environment: installing numpy\nwaiting: retry in 3 s\nwaiting: paused\nrunning on node a, attempt 1\n"
+	want := "waiting: building environment: installing numpy\nwaiting: retry in 3 s\nwaiting: paused\nrunning on node a\n"
 	if r.code != 0 || r.err != want || r.out != "1\n" {
 		t.Errorf("exit %d, %q, on stderr %q, want %q", r.code, r.out, r.err, want)
 	}
@@ -55,7 +55,7 @@ func TestTimeoutIsExactThoughTheNetworkDoesNotAnswer(t *testing.T) {
 		if delayed := took > 2*time.Second || !strings.Contains(r.err, "waiting: paused") || !strings.Contains(r.err, "state: queued"); delayed && time.Now().Before(end) {
 			continue
 		}
-		complains(t, r, 6, "waiting: paused", "state: queued (paused)", "flowcli task result ")
+		complains(t, r, 6, "waiting: paused", "state: queued (paused)", "flowcli call result ")
 		if took < 200*time.Millisecond || took > 2*time.Second {
 			t.Errorf("it took %v", took)
 		}
@@ -70,5 +70,5 @@ func TestInterruptNamesTheCall(t *testing.T) {
 	look := s.fake.looked
 	s.fake.looked = func(call *messages.CallInfo) *messages.CallInfo { interrupt(); return look(call) }
 	id := messages.NewCallID("mine", 0, 0).String()
-	complains(t, s.runWith(ctx, strings.NewReader(""), "run", doThis, "1", "--id", "mine"), 130, "interrupted", "flowcli task result "+id)
+	complains(t, s.runWith(ctx, strings.NewReader(""), "run", doThis, "1", "--id", "mine"), 130, "interrupted", "flowcli call result "+id)
 }

@@ -10,11 +10,8 @@ import (
 // AttemptsText says in a line how often a call was attempted, and what came of
 // that; nothing, when there was one attempt and nothing to tell of it.
 func AttemptsText(say Wording, call *messages.CallInfo) string {
-	if call.Attempts <= 1 && call.Tries+call.Crashes+call.Lost == 0 {
+	if call.Attempts <= 1 && call.Failures() == 0 {
 		return ""
-	}
-	if call.Kind.Durable() { // every turn is an attempt, so the remainder says nothing about failures
-		return fmt.Sprintf("%d, including one for each turn", call.Attempts)
 	}
 	var parts []string
 	count := func(n uint32, what string) {
@@ -25,7 +22,10 @@ func AttemptsText(say Wording, call *messages.CallInfo) string {
 	count(call.Tries, say("failed or timed out", "failed or took too long"))
 	count(call.Crashes, "crashed")
 	count(call.Lost, say("lost in a node failure", "lost with its node"))
-	rest := call.Attempts - min(call.Attempts, call.Tries+call.Crashes+call.Lost)
+	if call.Kind.Durable() { // the API counts every turn as an attempt
+		return say(strings.Join(parts, ", "), fmt.Sprintf("%d, including one for each turn", call.Attempts))
+	}
+	rest := call.Attempts - min(call.Attempts, call.Failures())
 	if state := CallState(call); rest > 0 && (state == "finished" || state == "running") {
 		count(1, state)
 		rest--

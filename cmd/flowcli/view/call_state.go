@@ -47,7 +47,7 @@ func WhyWaiting(call *messages.CallInfo) string {
 	if call.Waiting == "" {
 		return ""
 	}
-	return ": " + call.Waiting
+	return ": " + call.WaitReason()
 }
 
 // FailureText formats a failure with its traceback.

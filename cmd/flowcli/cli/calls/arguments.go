@@ -37,7 +37,7 @@ func TakesCall(c *cli.CLI, cmd *cobra.Command, run func(cmd *cobra.Command, id s
 		id, err := Resolve(c, cmd, typed)
 		if errors.Is(err, messages.Invalid) && !view.IsShortID(typed) {
 			_, hint := cli.SplitError(err)
-			return command.WithHint(err, fmt.Sprintf("%s; if this is an idempotency key that was set with --id, also specify the socket: %s %s -s SOCKET", hint, cmd.CommandPath(), typed))
+			return command.WithHint(err, fmt.Sprintf("%s; if this is an idempotency key that was set with --key, also specify the socket: %s %s -s SOCKET", hint, cmd.CommandPath(), typed))
 		}
 		if err != nil {
 			return err

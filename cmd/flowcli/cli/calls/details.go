@@ -112,9 +112,11 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 			fmt.Fprintln(c.Out, strings.TrimRight(text, "\n"))
 		}
 	}
-	section("Waiting", call.Waiting)
+	section("Waiting", c.Say(call.WaitReason(), call.Waiting))
 	section("Progress", progressText(call.Progress))
-	section("Attempts", view.AttemptsText(c.Say, call))
+	if call.Failures() > 0 || !c.HumanReadable() {
+		section("Attempts", view.AttemptsText(c.Say, call))
+	}
 	section("Parents", strings.Join(call.Parents, "\n"))
 	section("Part of call", call.Joined)
 	section("Policy", view.CallPolicyText(call.Policy))

@@ -100,7 +100,7 @@ func journalSummary(c *cli.CLI, j *messages.Journal) error {
 		result = fmt.Sprintf("%d bytes; flowcli task result prints it", call.ResultSize)
 	}
 	code := strings.Trim(view.ShortHash(j.Commit)+", "+j.Runtime, ", ")
-	waiting := call.Waiting
+	waiting := c.Say(call.WaitReason(), call.Waiting)
 	if call.Stalled != "" {
 		waiting = ""
 	}

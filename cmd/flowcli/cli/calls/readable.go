@@ -41,8 +41,16 @@ func Columns(c *cli.CLI) (header []string, row func(*messages.CallInfo) []string
 		header = append(header, "Started", "Finished", "Node")
 	}
 	return header, func(call *messages.CallInfo) []string {
-		return []string{call.Id, call.Socket, view.ShownState(call), c.Age(call.Received), duration(c, call), call.Owner, view.Clock(view.StartTime(call)), view.Clock(call.Finished), call.Node}[:len(header):len(header)]
+		return []string{call.Id, socketAndStep(call), view.ShownState(call), c.Age(call.Received), duration(c, call), call.Owner, view.Clock(view.StartTime(call)), view.Clock(call.Finished), call.Node}[:len(header):len(header)]
 	}
+}
+
+// socketAndStep returns a call's socket. For a step, it adds the step's name.
+func socketAndStep(call *messages.CallInfo) string {
+	if call.StepName == "" {
+		return call.Socket
+	}
+	return call.Socket + ", step " + call.StepName
 }
 
 // callRecord prints a call's fields and history.
@@ -55,7 +63,7 @@ func callRecord(c *cli.CLI, call *messages.CallInfo) error {
 	}
 	err := c.WriteRecord(
 		[]string{"ID", "Socket", "State", "Owner", "Received", "Duration", "Run", "Parent", "Task parent", "Workflow", "Trace"},
-		[]string{call.Id, call.Socket, view.ShownState(call), call.Owner, view.Clock(call.Received), duration(c, call),
+		[]string{call.Id, socketAndStep(call), view.ShownState(call), call.Owner, view.Clock(call.Received), duration(c, call),
 			unless(call.Tracking, call.Id), call.Parent, unless(call.Taskparent, call.Parent), call.Flowparent, call.TraceId})
 	if err != nil || len(call.Events) == 0 {
 		return err
@@ -63,6 +71,13 @@ func callRecord(c *cli.CLI, call *messages.CallInfo) error {
 	events := table.Table{Header: []string{"Time (UTC)", "Event", "Attempt", "Node", "Note"}, Wrap: true}
 	for _, e := range call.Events {
 		events.Rows = append(events.Rows, []string{time.UnixMicro(e.Time).UTC().Format("01-02 15:04:05.000"), e.Name, attempt(e.Attempt), e.Node, e.Note})
+	}
+	if call.Failures() == 0 || call.Kind.Durable() { // the numbers then count turns or withdrawn assignments
+		const column = 2
+		events.Header = slices.Delete(events.Header, column, column+1)
+		for i, row := range events.Rows {
+			events.Rows[i] = slices.Delete(row, column, column+1)
+		}
 	}
 	c.WriteTitle("Events")
 	return c.WriteCustomTable(events)

@@ -39,7 +39,9 @@ type RunFlags struct {
 func (f *RunFlags) Define(cmd *cobra.Command) {
 	f.Timeout.DefaultUnit, f.delay.DefaultUnit = time.Second, time.Second
 	flags := cmd.Flags()
-	flags.StringVar(&f.ID, "id", "", "idempotency key; sending the same key again does not create another call")
+	flags.StringVar(&f.ID, "key", "", "idempotency key; sending the same key again does not create another call")
+	flags.StringVar(&f.ID, "id", "", "same as --key")
+	command.Topic(flags, command.Unlisted, "id")
 	flags.Var(&f.Timeout, "timeout", "how long to wait for the result, in seconds or with a unit (default no timeout)")
 	flags.BoolVar(&f.NoWait, "no-wait", false, "print the call's ID as soon as the call is stored, without waiting for the result")
 	flags.Int32Var(&f.Priority, "priority", 0, "call priority; higher values run first")
@@ -76,7 +78,7 @@ func Send(ctx context.Context, c *cli.CLI, request *messages.RunRequest, f *RunF
 		return messages.Errorf(messages.Invalid, "run", request.Socket, "--no-wait and --follow cannot be used together")
 	}
 	if f.NoWait && c.SaveTo != "" {
-		return messages.Errorf(messages.Invalid, "run", request.Socket, "--no-wait and --save cannot be used together").WithHint("save the result later with flowcli task result ID --save DIR")
+		return messages.Errorf(messages.Invalid, "run", request.Socket, "--no-wait and --save cannot be used together").WithHint("save the result later with flowcli call result ID --save DIR")
 	}
 	began := time.Now()
 	if f.NoWait {
@@ -112,7 +114,7 @@ func sent(ctx context.Context, c *cli.CLI, net *client.Client, request *messages
 	}
 	accepted, err := net.Submit(ctx, request)
 	if err != nil {
-		return nil, WithRetryHint(err, request.Id)
+		return nil, WithRetryHint(err, "--key", request.Id)
 	}
 	ended, err := AwaitWorkflow(ctx, c, net, accepted.Id, f.Timeout.Value)
 	if err == nil {
@@ -132,7 +134,7 @@ func NoteDuplicate(c *cli.CLI, key, what string) {
 func submit(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.RunRequest, key string) error {
 	accepted, err := net.Submit(ctx, request)
 	if err != nil {
-		return WithRetryHint(err, request.Id)
+		return WithRetryHint(err, "--key", request.Id)
 	}
 	switch {
 	case accepted.Dropped:
@@ -148,14 +150,14 @@ func submit(ctx context.Context, c *cli.CLI, net *client.Client, request *messag
 }
 
 // WithRetryHint says how to go on when it is not known whether what was sent with
-// a key was accepted.
-func WithRetryHint(err error, key string) error {
+// a key was accepted. flag is the command's flag for that key.
+func WithRetryHint(err error, flag, key string) error {
 	unknown := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) ||
 		errors.Is(err, messages.Unavailable) || errors.Is(err, messages.Deadline)
 	if !unknown {
 		return err
 	}
-	again := fmt.Sprintf("repeat the command with --id %s to retry without creating a duplicate", key)
+	again := fmt.Sprintf("repeat the command with %s %s to retry without creating a duplicate", flag, key)
 	if _, hint := cli.SplitError(err); hint != "" { // what has to be done first
 		return command.WithHint(err, hint+"; then "+again)
 	}
@@ -245,7 +247,7 @@ func PrintResult(c *cli.CLI, text string) error {
 // NotCompleted is the error for a wait that was too short. The call goes on.
 func NotCompleted(call *messages.CallInfo) error {
 	return messages.Errorf(messages.Deadline, "wait for call", call.Id, "the call has not completed (state: %s)", StateAndReason(call)).
-		WithHint("the call continues; to get its result, run: flowcli task result %s", call.Id)
+		WithHint("the call continues; to get its result, run: flowcli call result %s", call.Id)
 }
 
 // StateAndReason returns a call's state, followed by what it is waiting for.
@@ -253,5 +255,5 @@ func StateAndReason(call *messages.CallInfo) string {
 	if call.Waiting == "" {
 		return view.CallState(call)
 	}
-	return view.CallState(call) + " (" + call.Waiting + ")"
+	return view.CallState(call) + " (" + call.WaitReason() + ")"
 }

@@ -110,7 +110,7 @@ func (w *Waiter) tell(ctx context.Context) {
 	if w.seen == nil || w.seen.Waiting == "" || view.HasEnded(w.seen) {
 		return
 	}
-	now, what := view.OneLine(w.seen.Waiting), "waiting: "
+	now, what := view.OneLine(w.seen.WaitReason()), "waiting: "
 	if view.CallState(w.seen) == "running" {
 		what = ""
 	}
@@ -183,11 +183,11 @@ func (w *Waiter) gaveUp(ctx context.Context, err error, over bool) (*messages.Ca
 	case w.seen != nil && over:
 		return w.seen, nil
 	case w.seen != nil:
-		return nil, command.WithHint(err, fmt.Sprintf("call %s continues; to get its result, run: flowcli task result %[1]s; to cancel it, run: flowcli task cancel %[1]s", w.ID))
+		return nil, command.WithHint(err, fmt.Sprintf("call %s continues; to get its result, run: flowcli call result %[1]s; to cancel it, run: flowcli call cancel %[1]s", w.ID))
 	case w.request == nil:
-		return nil, command.WithHint(err, "to try again, run: flowcli task result "+w.ID)
+		return nil, command.WithHint(err, "to try again, run: flowcli call result "+w.ID)
 	}
-	return nil, WithRetryHint(err, w.request.Id)
+	return nil, WithRetryHint(err, "--key", w.request.Id)
 }
 
 // printItems prints the items that have not been printed yet. For a generator, it continues until the

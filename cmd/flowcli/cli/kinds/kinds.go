@@ -121,7 +121,7 @@ func All() []Kind {
 			Name: "call", Plural: "calls",
 			NotAdded:   "to create a call, run a socket: `flowcli run SOCKET ARG…`",
 			NotUpdated: "call records are immutable; to run the socket again, use `flowcli run SOCKET ARG…`",
-			NotDeleted: "calls are retained as history; to cancel a call that has not completed, run `flowcli task cancel ID`",
+			NotDeleted: "calls are retained as history; to cancel a call that has not completed, run `flowcli call cancel ID`",
 		},
 	}
 }

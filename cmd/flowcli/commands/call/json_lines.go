@@ -117,7 +117,7 @@ func eachLine(ctx context.Context, c *cli.CLI, socket string, f *calls.RunFlags,
 	case r.broken != nil:
 		return r.broken
 	case r.missed > 0 && f.ID != "" && errors.As(r.first, new(cli.CallFailed)):
-		return command.WithHint(linesFailed{r}, "repeating this --id returns the same failures; after a fix, retry each failed call in the output with: flowcli rerun CALL --wait")
+		return command.WithHint(linesFailed{r}, "repeating this --key returns the same failures; after a fix, retry each failed call in the output with: flowcli rerun CALL --wait")
 	case r.missed > 0:
 		return linesFailed{r}
 	case r.lines == 0:
@@ -130,11 +130,11 @@ const linesOfAFile = "to read a file, use: --json-lines < FILE"
 
 // interruptHint explains what happens to the calls in flight after an interrupt.
 func (r *lineRun) interruptHint(socket string) string {
-	hint := fmt.Sprintf("calls that were already sent continue: flowcli ls calls -s %s -u lists them, and flowcli task cancel -s %[1]s cancels all of the socket's calls", socket)
+	hint := fmt.Sprintf("calls that were already sent continue: flowcli ls calls -s %s -u lists them, and flowcli call cancel -s %[1]s cancels all of the socket's calls", socket)
 	if r.flags.ID != "" {
 		return hint + "; repeating the command does not run any line twice"
 	}
-	return hint + "; repeating the command runs every line again, unless you used --id KEY from the start"
+	return hint + "; repeating the command runs every line again, unless you used --key KEY from the start"
 }
 
 func (r *lineRun) send(ctx context.Context) {
@@ -171,7 +171,7 @@ func (r *lineRun) send(ctx context.Context) {
 	}
 }
 
-// submit sends a call. With --id, each line gets its own key, so that repeating the command runs no line
+// submit sends a call. With --key, each line gets its own key, so that repeating the command runs no line
 // twice.
 func (r *lineRun) submit(text string, number int) (tag uint64, err error) {
 	m := r.request(text)

@@ -25,7 +25,7 @@ func NewPublish(c *cli.CLI) *cobra.Command {
 
 Delivery is atomic: either every matching socket receives its own call, or none does. The
 command prints an ID for the published message, which is also the tracking ID of those
-calls. To list the calls, pass that ID to "flowcli task result".
+calls. To list the calls, pass that ID to "flowcli call result".
 
 Routing depends on the queue's type:
 
@@ -103,7 +103,7 @@ func publish(ctx context.Context, c *cli.CLI, request *messages.PublishRequest) 
 	}
 	published, err := net.Publish(ctx, request)
 	if err != nil {
-		return calls.WithRetryHint(err, request.Id)
+		return calls.WithRetryHint(err, "--id", request.Id)
 	}
 	if published.Duplicate {
 		calls.NoteDuplicate(c, key, "publish "+published.Id)

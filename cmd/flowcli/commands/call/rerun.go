@@ -24,7 +24,7 @@ runs again with its original arguments.
 With --state queued and other filters, no call is rerun. Instead, the calls and steps that are
 waiting for a retry become due now, and the IDs of the calls are printed. This adds no
 attempt. Rate limits still apply, and delayed calls stay delayed.`
-	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait\nflowcli retry -s shop.notify --state queued"
+	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait\nflowcli rerun -s shop.notify --state queued"
 	rerunWorkflow := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || cmd.Flag("socket").Changed {

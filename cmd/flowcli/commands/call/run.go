@@ -43,6 +43,7 @@ If no node responds, the command fails after one second. With --timeout, it keep
 for that long, which helps if a node is still starting.`,
 		Example: `flowcli run shop.add 2 3
 flowcli run shop.add a=2 b=3
+flowcli run shop.charge 7 --key order-7
 flowcli run shop.total '[1, 2, 3]'
 flowcli run ml.features --file raw=data.csv --save out/
 ls | jq -R . | flowcli run shop.index --json-lines`,

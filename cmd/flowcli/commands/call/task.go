@@ -46,7 +46,7 @@ function is called without arguments.
 
 With --json-lines, each line of stdin is the data for one call, and the input can be an
 endless stream. Each call prints one line, which is either its result as JSON or
-{"error": {"type": …, "message": …, "call": …}}. With --id KEY, repeating the command does
+{"error": {"type": …, "message": …, "call": …}}. With --key KEY, repeating the command does
 not run any line twice.`,
 		Example: `flowcli task run --socket pyfi.processors.sample.do_this --data "['some data']"
 flowcli task run -s pyfi.processors.sample.add_two -d '{"one": 2, "two": 3}'
@@ -136,7 +136,7 @@ func newTaskResult(c *cli.CLI) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "result ID",
 		Short:   "Wait for a call to complete and print its result",
-		Example: "flowcli task result 0193a1b2-c3d4-7001-8f00-0123456789ab --timeout 30s",
+		Example: "flowcli call result 0193a1b2-c3d4-7001-8f00-0123456789ab --timeout 30s",
 	}
 	blobs.SaveFlag(c, cmd, blobs.SaveResultUsage)
 	timeout := &flagvalue.Duration{DefaultUnit: time.Second}

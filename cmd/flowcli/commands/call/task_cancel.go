@@ -24,9 +24,9 @@ cancel all matching calls and print their IDs.
 A durable function receives the cancellation as an exception, so it can clean up or undo
 its work before it ends. It receives only the first cancellation. With --force, the call and
 its unfinished child calls end immediately.`,
-		Example: `flowcli task cancel 0193a1b2-c3d4-7001-8f00-0123456789ab --reason "not needed"
-flowcli task cancel -s pyfi.processors.sample.do_this --state queued --yes
-flowcli task cancel --text "order 17" --since 1h`,
+		Example: `flowcli call cancel 0193a1b2-c3d4-7001-8f00-0123456789ab --reason "not needed"
+flowcli call cancel -s pyfi.processors.sample.do_this --state queued --yes
+flowcli call cancel --text "order 17" --since 1h`,
 	}
 	reason := cmd.Flags().String("reason", "", "reason to record in the call's history")
 	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt when cancelling several calls")

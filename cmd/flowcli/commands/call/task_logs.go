@@ -43,11 +43,11 @@ the stream too slowly, output is skipped and the number of missing bytes is repo
 A log record is one message written with Python's logging module or the Node.js console.
 Only log records have a time and a level. --level therefore hides all other output, such as
 the output of print() and of subprocesses.`,
-		Example: `flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab
-flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab --attempt 2
-flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab -f
-flowcli task logs 0193a1b2-c3d4-7001-8f00-0123456789ab --level warning --times
-flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
+		Example: `flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab
+flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab --attempt 2
+flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab -f
+flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab --level warning --times
+flowcli logs -s pyfi.processors.sample.do_this --state failed`,
 	}
 	view := new(logView)
 	view.define(cmd.Flags())
@@ -135,7 +135,9 @@ func followLogs(ctx context.Context, c *cli.CLI, net *client.Client, id string, 
 			fmt.Fprintln(c.Out)
 		}
 		if n > 1 || last > 0 {
-			c.Notef("attempt %d", n)
+			if call, err := net.GetCall(ctx, id, false); err != nil || hasRepeated(call, last > 0) {
+				c.Notef("attempt %d", n)
+			}
 		}
 		last, open = n, false
 	}
@@ -163,6 +165,12 @@ func followLogs(ctx context.Context, c *cli.CLI, net *client.Client, id string, 
 	return err
 }
 
+// hasRepeated reports whether a call's logs need headings, because its function has run again after a
+// failure or an interruption. several means that more than one log exists.
+func hasRepeated(call *messages.CallInfo, several bool) bool {
+	return call.Attempts > 1 && (call.Failures() > 0 || several && !call.Kind.Durable())
+}
+
 // printLogs prints the logs of attempts, under a line that says which attempt it
 // is if there is more than one.
 func printLogs(c *cli.CLI, logs *messages.LogsResponse, view *logView) error {
@@ -180,7 +188,7 @@ func printLogs(c *cli.CLI, logs *messages.LogsResponse, view *logView) error {
 		if text == "" {
 			continue
 		}
-		if logs.Call.Attempts > 1 {
+		if hasRepeated(logs.Call, len(logs.Logs) > 1) {
 			c.Notef("attempt %d", l.Attempt)
 		}
 		fmt.Fprintln(c.Out, strings.TrimSuffix(text, "\n"))

@@ -50,8 +50,12 @@ flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 		if c.Structured() {
 			return c.WriteDocument(explanationDocument(why))
 		}
+		call, err := net.GetCall(cmd.Context(), id, false)
+		if err == nil && c.HumanReadable() {
+			countOnlyFailures(why, call)
+		}
 		fmt.Fprintln(c.Out, explanationText(c.Say, why))
-		if call, err := net.GetCall(cmd.Context(), id, false); err == nil {
+		if err == nil {
 			if stuck := calls.LacksSlot(cmd.Context(), net, call); stuck != nil {
 				fmt.Fprintln(c.Out, calls.LacksSlotText(c.Say, stuck))
 			}
@@ -59,6 +63,16 @@ flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 		return nil
 	})
 	return cmd
+}
+
+// countOnlyFailures removes the attempt from an explanation unless the call has had a failure. It does
+// not count a durable call's turns as attempts.
+func countOnlyFailures(why *messages.Explanation, call *messages.CallInfo) {
+	explained := &messages.CallInfo{Waiting: why.Text, Attempts: why.Attempt, Kind: call.Kind, Tries: call.Tries, Crashes: call.Crashes, Lost: call.Lost}
+	why.Text = explained.WaitReason()
+	if call.Failures() == 0 || call.Kind.Durable() {
+		why.Attempt = 0
+	}
 }
 
 // explanationText says it in lines: the first is what most people want.

@@ -36,7 +36,6 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 		Args: command.OneAnd("pass the input with --data %[1]s, or the lines of a file with --lines %[1]s"),
 	}
 	send := runFlags(c, cmd)
-	cmd.Flags().Var(cmd.Flags().Lookup("id").Value, "key", "alias for --id")
 	dry := cmd.Flags().Bool("dry-run", false, "check sockets, arguments and permissions, and print the tree without running it")
 	data := defineData(cmd, "workflow input, as JSON, a Python literal or text; use '-' to read it from stdin")
 	lines := cmd.Flags().String("lines", "", "read this file, and pass its non-empty lines to the workflow as a list of strings; use '-' for stdin")

@@ -126,7 +126,7 @@ func showSaved(ctx context.Context, c *cli.CLI, name string) error {
 	text, err := savedTree(ctx, c, name)
 	if errors.Is(err, messages.NotFound) {
 		return messages.Errorf(messages.NotFound, "show workflow", name, "no workflow has this ID or name").
-			WithHint("list IDs with `flowcli ls workflows`, and names with `flowcli ls workflows --saved`. To look up a custom ID set with --id, also pass -s SOCKET")
+			WithHint("list IDs with `flowcli ls workflows`, and names with `flowcli ls workflows --saved`. To look up an idempotency key, also pass -s SOCKET")
 	}
 	if err != nil {
 		return err

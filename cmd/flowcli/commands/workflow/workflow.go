@@ -61,7 +61,7 @@ Other options:
 	argv.Guess(cmd, "did you mean flowcli workflow show?", "status", "tree")
 	argv.Guess(cmd, "use flowcli approve ID or flowcli reject ID", "refuse", "signal")
 	argv.Guess(cmd, "use flowcli workflow cancel ID to cancel a workflow, or flowcli workflow pause ID to pause it", "stop", "kill", "abort")
-	argv.Guess(cmd, "to wait for a workflow, run: flowcli task result ID", "wait", "result")
+	argv.Guess(cmd, "to wait for a workflow, run: flowcli call result ID", "wait", "result")
 	argv.Guess(cmd, "did you mean flowcli workflow run?", "start", "submit", "trigger")
 	argv.Guess(cmd, "did you mean flowcli workflow rerun?", "restart")
 	argv.Guess(cmd, "to check a workflow, run: flowcli workflow run FILE --dry-run", "check", "validate", "lint")

@@ -14,6 +14,7 @@ from .._durable import _scope
 from .._transport import _client
 from ..errors import FlowError, Refused, Timeout, Unreachable, remote_error
 from . import _notebook
+from ._wait_reason import wait_reason
 
 if TYPE_CHECKING:
     from ._declared import Declared
@@ -133,7 +134,7 @@ class CallHandle:
         if call.get("workflow"):
             with contextlib.suppress(FlowError):
                 call = (self._group.network or _client.current()).ask("Tasks/GetCall", {"id": call["workflow"]}, patience=0)
-        return f" ({call['waiting']})" if call.get("waiting") else ""
+        return f" ({wait_reason(call)})" if call.get("waiting") else ""
 
     def _ask(self, method: str, request: dict[str, Any], wait: float = 0.0) -> dict[str, Any]:
         forbid_in_durable()

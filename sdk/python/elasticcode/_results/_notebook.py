@@ -10,6 +10,7 @@ from typing import Any
 
 from ..errors import FlowError
 from ._pending import Pending
+from ._wait_reason import wait_reason
 
 _MAX_TEXT = 10_000  # characters of a tree or a value
 _PAUSE = 1.0  # minimum seconds between redraws
@@ -25,7 +26,7 @@ def html(result: Pending) -> str:
     if call.get("isWorkflow") or call.get("workflow"):
         texts.append(result.tree())
     elif call.get("waiting"):
-        texts[0] += " " + call["waiting"]
+        texts[0] += " " + wait_reason(call)
     if result._error is not None:
         texts.append(f"{type(result._error).__name__}: {result._error}")
     elif result._call is not None:
