@@ -43,6 +43,7 @@ test("every view is accessible in light and dark mode, by keyboard, at 200% zoom
     "connections?new=yes": "dialog select", "workflows/edit?name=bill&view=yaml": "textarea", "workflows/edit?name=bill": ".graph .terse",
   };
   await page.locator(".live").waitFor();
+  await page.getByRole("button", { name: "All pages" }).click();
   const sidebar = await page.getByRole("navigation", { name: "Views", exact: true }).locator(".entries a").evaluateAll((links) => links.map((link) => link.getAttribute("href")));
   assert.ok(sidebar.length > 0);
   assert.deepEqual(sidebar.filter((to) => !Object.keys(views).some((path) => `/ui/${path.split("?")[0]}` === to)), [], "pages that this test does not visit");

@@ -29,6 +29,7 @@ test("the URLs of earlier releases redirect, and keep their filters", async () =
 test("every entry of the sidebar opens its page", async () => {
   const page = await visit("");
   await page.locator(".live").waitFor();
+  await button(page, "All pages").click();
   for (const link of (await page.locator(".entries a").all()).slice(1)) {
     await link.click();
     await page.getByRole("heading", { name: (await link.textContent()) ?? "", level: 1 }).waitFor();

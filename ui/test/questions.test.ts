@@ -86,7 +86,7 @@ test("a value's provenance is two clicks away", async () => {
   await network.run("shop.order", "[4711]");
   await until("the downstream call has run", async () => (await network.call("Tasks/ListCalls", { socket: "shop.price", rows: 1, results: true })).calls?.[0]?.result?.includes("4711") ?? false);
   const page = await visitor.visit(`${network.url}/ui/`);
-  await page.getByRole("row", { name: /shop.price .*4711/ }).getByRole("link").first().click();
+  await page.getByRole("row", { name: /shop.order .*4711/ }).getByRole("link").first().click();
   await page.getByRole("tab", { name: "Provenance" }).click();
   for (const name of [/shop.order .*4711/, /shop.price .*4711/, /shop.stock .*4711/]) await page.getByRole("row", { name }).waitFor({ timeout: within(5) });
   await visitor.done(page);

@@ -2,6 +2,7 @@ import type { Arguments, CallInfo, FlowSocket } from "../api/messages";
 import { href, Link } from "../router";
 import { waitingForWorkflow } from "./cause";
 import { fromBase64, Text } from "./text";
+import { between } from "./time";
 
 /** shortId returns the first and last group of a UUID, such as 01a2b13d-a5b670bd0001. Other IDs are unchanged. */
 export const shortId = (id: string): string => id.replace(/^([0-9a-f]{8})(?:-[0-9a-f]{4}){3}(-[0-9a-f]{12})$/, "$1$2");
@@ -30,8 +31,17 @@ export const isMember = (call: CallInfo): boolean => !!call.isWorkflow && !!call
 export const isDurable = (call: CallInfo): boolean => !!call.kind?.includes("DURABLE");
 export const isActorCall = (call: CallInfo): boolean => !!call.kind?.endsWith("METHOD");
 
-/** CallTarget links to a call's socket, to a workflow's tree, or to the call that an ask was sent to. */
+/** failuresOf returns how many of a call's attempts failed, crashed or were lost. `attempts` also counts turns. */
+export const failuresOf = ({ tries = 0, crashes = 0, lost = 0 }: CallInfo): number => tries + crashes + lost;
+
+/** runTimeOf formats how long an ended call ran. For a durable call, `started` is only the start of its last turn. */
+export const runTimeOf = (call: CallInfo): string =>
+  between(isDurable(call) ? (Number(call.notBefore ?? 0) > Number(call.received) && call.started ? call.notBefore : call.received) : (call.started ?? call.received), call.finished);
+
+/** CallTarget links to a call's socket, to a workflow's tree, or to the call that an ask was sent to. A step also names its parent. */
 export function CallTarget({ of }: { of: CallInfo | undefined }) {
+  if (of?.stepName) return <><Link to={href(`/calls/${of.id}`)} title="Step"><Text>{of.stepName}</Text></Link> <StepParent of={of} /></>;
+  if (of?.flowparent && !of.isWorkflow && !of.plug) return <><SocketLink name={of.socket} /> <StepParent of={of} /></>;
   if (of?.asked) return <Link to={href(`/calls/${of.asked}`)} title="Ask"><Text>{of.socket}</Text></Link>;
   if (!of?.isWorkflow) return <SocketLink name={of?.socket} />;
   return (
@@ -39,6 +49,17 @@ export function CallTarget({ of }: { of: CallInfo | undefined }) {
       <Text>{of.socket}</Text>
       {isMember(of) && <span className="muted"> member {of.path}</span>}
     </Link>
+  );
+}
+
+/** StepParent links to the durable call or the workflow that a call is a step of. */
+export function StepParent({ of }: { of: CallInfo }) {
+  const parent = of.flowparent ?? of.parent;
+  return (
+    <span className="muted parent">
+      step {of.path && !of.stepName && <><Text>{of.path}</Text> </>}of{" "}
+      <Link to={href(`/calls/${parent}`)} title={parent}>{of.stepName ? <Text>{of.socket}</Text> : shortId(parent ?? "")}</Link>
+    </span>
   );
 }
 
@@ -55,7 +76,11 @@ export function stateOf(call: CallInfo): string | undefined {
 }
 
 /** waitReasonOf returns what a call waits for. The node would name a call's own workflow only by its ID. */
-export const waitReasonOf = (call: CallInfo): string | undefined => (call.workflow && call.cause === "running" ? waitingForWorkflow : call.waiting);
+export const waitReasonOf = (call: CallInfo): string | undefined => (call.workflow && call.cause === "running" ? waitingForWorkflow : countingFailures(call.waiting, call));
+
+/** countingFailures rewords the node's text about a running call, so that it names an attempt only after a failure. */
+export const countingFailures = (text: string | undefined, call: CallInfo): string | undefined =>
+  text?.replace(/^(running on node \S*), attempt \d+/, (all, running: string) => (!failuresOf(call) ? running : isDurable(call) ? `${running}, attempt ${failuresOf(call) + 1}` : all));
 
 /** formatArguments formats arguments as in a function call. */
 export function formatArguments(of: Arguments | undefined): string {

@@ -41,6 +41,7 @@ export function ErrorMessage({ error, retry }: { error: ApiError; retry?: () => 
 export function Skeleton({ rows }: { rows: number }) {
   return (
     <div className="coming" role="status" aria-label="loading">
+      <span className="muted">Loading…</span>
       {Array.from({ length: rows }, (_, i) => (
         <div key={i} />
       ))}

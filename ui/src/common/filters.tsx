@@ -7,7 +7,7 @@ import { exact } from "./time";
 const maxOptions = 300;
 
 /** NameFilter is a name filter that reports its value on Enter or blur. */
-export function NameFilter({ label, value, choose }: { label: string; value: string; choose: (name: string) => void }) {
+export function NameFilter({ label, hint = "all", value, choose }: { label: string; hint?: string; value: string; choose: (name: string) => void }) {
   const [typed, setTyped] = useState(value);
   useEffect(() => setTyped(value), [value]);
   const done = () => typed.trim() !== value && choose(typed.trim());
@@ -15,7 +15,7 @@ export function NameFilter({ label, value, choose }: { label: string; value: str
     <form onSubmit={(event) => (event.preventDefault(), done())}>
       <label className="choice">
         <span>{label}</span>
-        <input type="search" value={typed} placeholder="all" onChange={(event) => setTyped(event.target.value)} onBlur={done} />
+        <input type="search" value={typed} placeholder={hint} onChange={(event) => setTyped(event.target.value)} onBlur={done} />
       </label>
     </form>
   );

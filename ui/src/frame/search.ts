@@ -55,6 +55,6 @@ export async function search(text: string, signal: AbortSignal): Promise<Hit[]> 
     () => [],
   );
   const named = kinds.map(([kind, word, to]) => byName(text, kind, word, to, signal));
-  const within = { kind: "calls containing", name: text, to: href("/runs", { text: text.replace(shortId, "$1") }) };
+  const within = { kind: "calls containing", name: text, to: href("/runs", { text: text.replace(shortId, "$1"), show: /^[\da-f-]{8,}$/i.test(text) ? "all" : "" }) };
   return [...(await Promise.all([runs, byId(text, signal), keyed, ...named])).flat(), within];
 }

@@ -1,4 +1,4 @@
-import { IconMenu, IconSearch } from "../common/icons";
+import { IconDown, IconMenu, IconSearch } from "../common/icons";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { Text } from "../common/text";
 import { useFailedToday } from "../pages/dead-today";
@@ -6,6 +6,7 @@ import { href, Link } from "../router";
 import { useAwaiting } from "../workflow/awaiting";
 import { UserMenu } from "./login";
 import { ThemeSwitch } from "./theme";
+import { useUnusedViews } from "./usage";
 import { views, type View } from "./views";
 
 const onBottomBar = ["/", "/runs", "/failures", "/approvals"];
@@ -17,6 +18,10 @@ export function Sidebar({ active, network, connected, search }: { active: View |
   useEffect(() => void (open && drawer.current?.querySelector<HTMLElement>(".find-button")?.focus()), [open]);
   const failed = Number(useFailedToday(connected).live.data?.total ?? 0);
   const awaiting = Number(useAwaiting(connected).data?.total ?? 0);
+  const [expanded, setExpanded] = useState(false);
+  const unused = useUnusedViews(connected, awaiting);
+  const usual = views.filter((view) => view === active || !unused.has(view.path));
+  const shown = expanded ? views : usual;
   const entry = (view: View) => (
     <Link key={view.path} to={href(view.path)} aria-current={view === active ? "page" : undefined} title={`Shortcut: g ${view.key}`}>
       <view.icon />
@@ -39,12 +44,17 @@ export function Sidebar({ active, network, connected, search }: { active: View |
           <IconSearch /> Search or run… <kbd aria-hidden="true">Ctrl K</kbd>
         </button>
         <div className="entries">
-          {views.map((view, i) => (
+          {shown.map((view, i) => (
             <Fragment key={view.path}>
-              {view.group !== views[i - 1]?.group && <p>{view.group}</p>}
+              {view.group !== shown[i - 1]?.group && <p>{view.group}</p>}
               {entry(view)}
             </Fragment>
           ))}
+          {usual.length < views.length && (
+            <button aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
+              <IconDown /> {expanded ? "Fewer pages" : "All pages"}
+            </button>
+          )}
         </div>
         <div className="account">
           <UserMenu />

@@ -1,12 +1,12 @@
 import { useState, type ReactNode } from "react";
 import type { DeadGroup, MetricsReport, Object as ObjectJSON, SocketHealth } from "../api/messages";
 import { ActionButton } from "../common/action";
-import { CallLink, CallResult, ended, firstLine, formatArguments, stateOf } from "../common/call";
+import { CallLink, CallResult, ended, firstLine, formatArguments, runTimeOf, stateOf } from "../common/call";
 import { LiveData, State } from "../common/components";
 import { Panel } from "../common/panel";
 import { Table } from "../common/table";
 import { Text } from "../common/text";
-import { between, Since } from "../common/time";
+import { Since } from "../common/time";
 import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
 import { CallsPlot, formatCount, formatLatency, outcomes, useDeployments, useTimeline } from "../metrics/charts";
@@ -16,15 +16,17 @@ import { calls, errorRate, formatPercent, percentile } from "../metrics/series";
 import { Redrive } from "../pages/dead-redrive";
 import { Sparkline } from "../pages/dead-sparkline";
 import { href, Link } from "../router";
+import { Steps } from "./steps";
 
 /** FunctionOverview shows a function's charts, its errors and its latest runs. */
 export function FunctionOverview({ name, health, processor }: { name: string; health: SocketHealth | undefined; processor: ObjectJSON | undefined }) {
   const range = useRange();
-  const live = useLive("Metrics/Query", { ...requestOf(range), sockets: [name] }, pollInterval(range));
+  const live = useLive("Metrics/Query", { ...requestOf(range), sockets: [name], steps: true }, pollInterval(range));
   const marks = useDeployments(processor?.name, processor?.processor?.resolvedCommit ?? "", !!processor);
   return (
     <div className="dashboard">
       <LiveData live={live} rows={10}>{(report) => <Charts report={report} marks={marks} health={health} />}</LiveData>
+      <Steps steps={live.data?.series?.[0]?.steps} />
       <Errors socket={name} />
       <RecentRuns socket={name} />
     </div>
@@ -111,7 +113,7 @@ function RecentRuns({ socket }: { socket: string }) {
                 { name: "Call", cell: ({ id }) => <CallLink id={id} /> },
                 { name: "Input", className: "wide half", cell: ({ id = "" }) => <Input id={id} /> },
                 { name: "Result", className: "wide half", cell: (call) => <CallResult of={call} /> },
-                { name: "Duration", className: "number", cell: (call) => ended(call.state) && between(call.started ?? call.received, call.finished) },
+                { name: "Duration", className: "number", cell: (call) => ended(call.state) && runTimeOf(call) },
                 { name: "Received", className: "number", cell: ({ received }) => <Since at={received} ago /> },
               ]}
             />

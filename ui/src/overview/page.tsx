@@ -67,10 +67,10 @@ function CallsPanel() {
 }
 
 function Latest() {
-  const live = useLive("Tasks/ListCalls", { rows: 10, results: true }, 2000);
+  const live = useLive("Tasks/ListCalls", { rows: 10, results: true, roots: true, noTotal: true }, 2000);
   return (
     <LiveData live={live} rows={10}>
-      {({ calls }) => (calls ? <CallTable calls={calls} /> : <p className="muted">No calls yet. Choose one of your <Link to={href("/functions")}>functions</Link> and run it.</p>)}
+      {({ calls, nextPageToken }) => (calls ? <CallTable calls={calls} /> : nextPageToken ? <p className="muted">The latest calls all belong to older runs.</p> : <p className="muted">No calls yet. Choose one of your <Link to={href("/functions")}>functions</Link> and run it.</p>)}
     </LiveData>
   );
 }

@@ -42,8 +42,8 @@ export function Tiles() {
   const since = report?.since;
   return (
     <div className="tiles">
-      {tile("Calls", href("/runs", { since }), formatCount(calls(summary)), trend || `in the last ${label}`, calls)}
-      {tile("Error rate", href("/runs", { since, state: "failed,expired" }), formatPercent(errorRate(summary)), <span className={errors(summary) ? "bad" : ""}>{errors(summary).toLocaleString()} failed</span>, errorRate, errors(summary) ? "failed" : "main")}
+      {tile("Calls", href("/runs", { since, show: "all" }), formatCount(calls(summary)), trend || `in the last ${label}`, calls)}
+      {tile("Error rate", href("/runs", { since, state: "failed,expired", show: "all" }), formatPercent(errorRate(summary)), <span className={errors(summary) ? "bad" : ""}>{errors(summary).toLocaleString()} failed</span>, errorRate, errors(summary) ? "failed" : "main")}
       {tile("Duration p95", href("/functions"), latency("duration", "p95"), `p50 ${latency("duration", "p50")} · p99 ${latency("duration", "p99")}`, percentile("duration", "p95"))}
       {tile("Queue time p95", href("/runs", { state: "unfinished", order: "oldest" }), latency("queueTime", "p95"), `${Number(series?.queued ?? 0).toLocaleString()} queued · ${Number(series?.running ?? 0).toLocaleString()} running`, percentile("queueTime", "p95"))}
     </div>

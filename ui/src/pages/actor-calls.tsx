@@ -63,7 +63,7 @@ function useActorCalls(sockets: string[] | undefined, actor: string) {
 export function ActorCalls({ sockets, actor }: { sockets: string[] | undefined; actor: string }) {
   const { found, error } = useActorCalls(sockets, actor);
   return (
-    <Panel title="Recent calls" end={<Link to={href("/runs", { text: actor })}>Search all calls</Link>}>
+    <Panel title="Recent calls" end={<Link to={href("/runs", { key: actor })}>Search all calls</Link>}>
       {error ? <ErrorMessage error={error} /> : !found && <Skeleton rows={3} />}
       {found && found.reached > 0 && <p className="muted">Calls before <Time at={`${found.reached}`} /> may be missing, because the search stopped there.</p>}
       {found && (found.calls.length > 0 ? <CallTable calls={found.calls} what="Method" /> : !found.reached && <p className="muted">No calls of this actor are stored.</p>)}

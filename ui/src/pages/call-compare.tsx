@@ -2,10 +2,9 @@ import type { CallInfo } from "../api/messages";
 import { shortCommit } from "../code/commit";
 import { useLive } from "../live/live";
 import { SideBySide } from "../common/side-by-side";
-import { formatArguments, shortId } from "../common/call";
+import { formatArguments, runTimeOf, shortId } from "../common/call";
 import { Empty, LiveData } from "../common/components";
 import { indentJSON } from "../common/text";
-import { between } from "../common/time";
 import { setQuery, useRoute } from "../router";
 
 /** The number of characters compared in each value. */
@@ -13,7 +12,7 @@ const maxLength = 20_000;
 
 const describe = (call: CallInfo): string =>
   [
-    call.state, `commit ${shortCommit(call.commit)}`, `node ${call.node ?? "–"}`, `duration ${between(call.started, call.finished) || "–"}`, `arguments ${formatArguments(call.arguments)}`,
+    call.state, `commit ${shortCommit(call.commit)}`, `node ${call.node ?? "–"}`, `duration ${runTimeOf(call) || "–"}`, `arguments ${formatArguments(call.arguments)}`,
     call.error ? `${call.error.type}: ${call.error.message}` : indentJSON(call.result ?? ""),
   ].map((text = "") => (text.length > maxLength ? `${text.slice(0, maxLength)}… (the rest is not compared)` : text)).join("\n");
 

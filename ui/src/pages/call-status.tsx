@@ -1,6 +1,6 @@
 import { useState, type ReactNode } from "react";
 import type { Awaited, CallInfo } from "../api/messages";
-import { approvalsOf, CallLink, ended, isDurable, isMember, stateOf, waitReasonOf } from "../common/call";
+import { approvalsOf, CallLink, countingFailures, ended, isDurable, isMember, stateOf, waitReasonOf } from "../common/call";
 import { causeTone } from "../common/cause";
 import { Text } from "../common/text";
 import { Time, type Micros } from "../common/time";
@@ -108,7 +108,8 @@ function Step({ row, others }: { row: Row; others: number }) {
 function Explained({ call }: { call: CallInfo }) {
   // A call that returned a workflow gets here only until that workflow has loaded, or if the user cannot view it.
   const why = useLive("Tasks/Explain", call.workflow ? undefined : { id: call.id }, 1000).data;
-  const { text = waitReasonOf(call), cause = call.cause, since, behind, target } = why ?? {};
+  const text = countingFailures(why?.text, call) ?? waitReasonOf(call);
+  const { cause = call.cause, since, behind, target } = why ?? {};
   if (!text) return null;
   const [before, after] = behind ? text.split(behind) : [text];
   const title = <span aria-live="off"><Text>{before}</Text>{after !== undefined && <><CallLink id={behind} /><Text>{after}</Text></>}</span>;

@@ -1,7 +1,7 @@
 import { useState, type ReactNode } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { CallInfo, FlowSocket } from "../api/messages";
-import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, shortId } from "../common/call";
+import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, runTimeOf, shortId, StepParent } from "../common/call";
 import { ActionButton } from "../common/action";
 import { Copy, Empty, ErrorMessage, LiveData, State } from "../common/components";
 import { indentJSON, Text } from "../common/text";
@@ -23,6 +23,7 @@ import { confirmAction } from "../common/confirmation";
 import { isJSON } from "../common/json";
 import { CompareCalls } from "./call-compare";
 import { useSocket } from "./call-links";
+import { Tags } from "./calls-table";
 import { CallStatus } from "./call-status";
 import { SideBySide } from "../common/side-by-side";
 
@@ -50,7 +51,7 @@ function CallPage({ call }: { call: CallInfo }) {
   const workflow = call.isWorkflow ? call : returned;
   const run = useRun(call, workflow);
   const definition = useDefinition(workflow);
-  useSetTrail(call.isWorkflow || call.workflow ? "/workflows" : "/runs", { name: `${call.socket ?? ""} ${shortId(call.id ?? "")}`.trim() });
+  useSetTrail(call.isWorkflow || call.workflow ? "/workflows" : "/runs", { name: `${call.stepName ?? call.socket ?? ""} ${shortId(call.id ?? "")}`.trim() });
   const conversation = useTranscript(call, chosen === "conversation");
   const tabs = [["", "Timeline"], ...(definition ? [["graph", "Graph"]] : []), ...(conversation.transcript.messages.length > 0 ? [["conversation", "Conversation"]] : []), ["run", "Provenance"], ...(call.isWorkflow ? [] : [["compare", "Compare"]])];
   const tab = tabs.find(([key]) => key === chosen)?.[0] ?? "";
@@ -59,8 +60,9 @@ function CallPage({ call }: { call: CallInfo }) {
       <header className="title">
         <State of={stateOf(call)} />
         <h1>
-          <Text>{call.socket}</Text>
+          <Text>{call.stepName ?? call.socket}</Text>
         </h1>
+        {call.stepName && <StepParent of={call} />}
         <span className="id muted" title={call.id}>
           {call.id}
         </span>
@@ -160,7 +162,7 @@ function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
           <Time at={call.finished} /> <span className="muted">{between(call.received, call.finished)} total</span>
         </Row>
       )}
-      {call.tags && <Row name="Tags"><Text className="wrap">{call.tags.join(", ")}</Text></Row>}
+      {call.tags && <Row name="Tags"><Tags of={call} /></Row>}
       {call.node && !isDurable(call) && <Row name="Node">{call.node}</Row>}
       {call.traceId && (
         <Row name="Trace">
@@ -238,7 +240,7 @@ function RunTable({ calls, of, more }: { calls: CallInfo[]; of: string; more: st
               <td className="name">
                 <CallTarget of={call} />
               </td>
-              <td className="number">{between(call.started, call.finished)}</td>
+              <td className="number">{runTimeOf(call)}</td>
               <td className="wide">
                 {call.error ? <Text className="bad">{`${call.error.type}: ${firstLine(call.error.message)}`}</Text> : <Text className="mono">{firstLine(call.result)}</Text>}
               </td>

@@ -6,6 +6,7 @@ import { ended, isDurable } from "../common/call";
 import { count } from "../common/count";
 import { download } from "../common/download";
 import { Bulk, type Done } from "./bulk";
+import { findCalls } from "./calls-search";
 import { redrive } from "./dead-redrive";
 
 /** Targets is the target of a bulk action: the selected calls, or else all that match the filter. */
@@ -25,7 +26,7 @@ async function* pages({ list, find, selected }: Targets, narrow: FindCallsReques
   let pageToken = "";
   do {
     const page = find
-      ? await callApi("Tasks/FindCalls", { ...narrow, ...find, rows: 100, pageToken }, signal)
+      ? await findCalls({ ...narrow, ...find, rows: 100, pageToken }, signal)
       : await callApi("Tasks/ListCalls", { ...narrow, ...list, results, ascend: false, rows: results ? 100 : 1000, pageToken }, signal);
     yield page.calls ?? [];
     pageToken = page.nextPageToken ?? "";

@@ -1,13 +1,34 @@
 import { useEffect, useRef, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
-import type { CallInfo, FindCallsRequest } from "../api/messages";
+import type { CallInfo, FindCallsRequest, FindCallsResponse } from "../api/messages";
+import { ended } from "../common/call";
 import { Empty, ErrorMessage } from "../common/components";
 import { Time } from "../common/time";
+import { setQuery } from "../router";
 import { CallTable } from "./calls-table";
 
 /** A search pauses after this many matches, or after scanning this many calls. */
 const maxMatches = 50;
 const maxScanned = 200_000;
+
+/** findCalls returns a page of a search. Its key can be an idempotency key, whose calls come first, or a mailbox key such as an actor's ID. */
+export async function findCalls({ key, ...filters }: FindCallsRequest, signal: AbortSignal): Promise<FindCallsResponse> {
+  if (!key) return callApi("Tasks/FindCalls", filters, signal);
+  const [{ calls = [] }, page] = await Promise.all([callApi("Tasks/FindCalls", { key }, signal), callApi("Tasks/FindCalls", { ...filters, mailboxKey: key }, signal)]);
+  const keyed = calls.filter((call) => matches(call, filters));
+  return { ...page, calls: [...(filters.pageToken ? [] : keyed), ...(page.calls ?? []).filter(({ id }) => !keyed.some((call) => call.id === id))] };
+}
+
+/** matches applies the filters that the node ignores when it looks up an idempotency key. Lists lack arguments, so a text must be elsewhere. */
+function matches(call: CallInfo, { states, unfinished, socket, tracking, since, until, tags = [], type, text }: FindCallsRequest): boolean {
+  const received = Number(call.received);
+  return (
+    (!states || states.includes(call.state ?? "")) && !(unfinished && ended(call.state)) && (!socket || socket === call.socket) && (!tracking || tracking === call.tracking) &&
+    received >= Number(since ?? 0) && received < Number(until ?? Infinity) && tags.every((tag) => call.tags?.includes(tag)) &&
+    (!type || [call.error?.type, ...(call.error?.bases ?? [])].some((name) => name === type || name?.endsWith(`.${type}`))) &&
+    (!text || [call.id, call.name, call.result, call.error?.type, call.error?.message].join("\n").toLowerCase().includes(text.toLowerCase()))
+  );
+}
 
 /** SearchResults searches calls, newest first, and shows its progress. */
 export function SearchResults({ request }: { request: FindCallsRequest }) {
@@ -28,7 +49,7 @@ export function SearchResults({ request }: { request: FindCallsRequest }) {
     let [pageToken, found, read] = [from, 0, 0];
     try {
       do {
-        const page = await callApi("Tasks/FindCalls", { ...request, rows: maxMatches, pageToken }, stopping.signal);
+        const page = await findCalls({ ...request, rows: maxMatches, pageToken }, stopping.signal);
         if (stopping.signal.aborted) return;
         found += page.calls?.length ?? 0;
         read += Number(page.looked ?? 0);
@@ -69,7 +90,12 @@ export function SearchResults({ request }: { request: FindCallsRequest }) {
       </p>
       {error && <ErrorMessage error={error} retry={() => void go(next ?? "")} />}
       {calls.length > 0 && <CallTable calls={calls} />}
-      {calls.length === 0 && over && <Empty title="No matching calls">The search covers IDs, names, arguments, results and errors. Values over 256 KiB are skipped.</Empty>}
+      {calls.length === 0 && over && (
+        <Empty title="No matching calls">
+          {request.text && <p>The search covers IDs, names, arguments, results and errors. Values over 256 KiB are skipped.</p>}
+          {request.noSteps && <button onClick={() => setQuery({ show: "all" })}>Search steps too</button>}
+        </Empty>
+      )}
       {!busy && next && (
         <div className="more">
           <button onClick={() => void go(next)}>Continue searching</button>

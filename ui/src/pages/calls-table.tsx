@@ -1,14 +1,22 @@
 import { createContext, useContext } from "react";
 import type { CallInfo } from "../api/messages";
-import { CallLink, ended, CallResult, stateOf, CallTarget } from "../common/call";
+import { CallLink, ended, isActorCall, CallResult, runTimeOf, stateOf, CallTarget } from "../common/call";
 import { State } from "../common/components";
-import { between, Since, Time } from "../common/time";
+import { Text } from "../common/text";
+import { Since, Time } from "../common/time";
+import { href, Link } from "../router";
 
 /** Selection adds a checkbox to each row of the tables inside it. */
 export const Selection = createContext<{ selected: CallInfo[]; select: (calls: CallInfo[]) => void } | undefined>(undefined);
 
+/** Tags shows a call's tags. Each links to the runs that have it. */
+export function Tags({ of }: { of: CallInfo }) {
+  return <span className="tags">{of.tags?.map((tag) => <Link key={tag} className="chip" to={href("/runs", { tag })} title={tag}><Text>{tag}</Text></Link>)}</span>;
+}
+
 export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?: string }) {
   const { selected = [], select } = useContext(Selection) ?? {};
+  const tagged = calls.some(({ tags }) => tags);
   return (
     <div className="scroll">
       <table className="calls cards">
@@ -22,6 +30,7 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
             <th>State</th>
             <th>Call</th>
             <th>{what}</th>
+            {tagged && <th>Tags</th>}
             <th>Received</th>
             <th className="number">Duration</th>
             <th className="wide">Result</th>
@@ -46,11 +55,13 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
               </td>
               <td className="name">
                 <CallTarget of={call} />
+                {what === "Socket" && isActorCall(call) && !call.stepName && <> <Text className="muted mono">{call.mailboxKey}</Text></>}
               </td>
+              {tagged && <td><Tags of={call} /></td>}
               <td>
                 <Time at={call.received} />
               </td>
-              <td className="number">{ended(call.state) ? between(call.started ?? call.received, call.finished) : <Since at={call.received} />}</td>
+              <td className="number">{ended(call.state) ? runTimeOf(call) : <Since at={call.received} />}</td>
               <td className="wide">
                 <CallResult of={call} />
               </td>

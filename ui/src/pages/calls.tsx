@@ -22,6 +22,7 @@ export function Calls() {
   const { query } = useRoute();
   const chosen = (name: string): string => query.get(name) ?? "";
   const [state, socket, run, text, type, since, until] = [chosen("state"), chosen("socket"), chosen("run"), chosen("text"), chosen("type"), chosen("since"), chosen("until")];
+  const [tag, key] = [chosen("tag"), chosen("key")];
   const [selected, select] = useState<CallInfo[]>([]);
   useEffect(() => select([]), [query.toString()]);
   const list: ListCallsRequest = { rows: page, results: true, ascend: chosen("order") === "oldest" };
@@ -30,21 +31,27 @@ export function Calls() {
   if (socket) list.socket = socket;
   if (run) list.tracking = run;
   if (since) list.since = since;
-  // Filtering by text, error or end time needs a scan. The other filters use an ordered list.
-  const find: FindCallsRequest | undefined = text || type || until ? {} : undefined;
+  if (tag) list.tags = tag.split(/,\s*(?=[^,=]+=)/);
+  // A socket, a run and a key select their calls whatever caused them. The other filters keep the children that
+  // no parent waits for, because the state of a run's first call does not show their failures.
+  const hides = !socket && !run && !key;
+  if (hides && chosen("show") !== "all") Object.assign(list, { noTotal: true }, state || tag || text || type || until ? { noSteps: true } : { roots: true });
+  // Filtering by text, error, key or end time needs a scan. The other filters use an ordered list.
+  const find: FindCallsRequest | undefined = text || type || until || key ? {} : undefined;
   if (find) {
+    Object.assign(find, key && { key }, list.tags && { tags: list.tags }, list.noSteps && { noSteps: true });
     Object.assign(find, text && { text }, type && { type }, until && { until }, since && { since }, socket && { socket }, run && { tracking: run });
     if (list.states) find.states = list.states;
     if (list.unfinished) find.unfinished = true;
   }
   const listed = useLive("Tasks/ListCalls", find ? undefined : list, 2000).data;
-  const filtered = !!(state || socket || run || since || find);
+  const filtered = !!(state || socket || run || since || tag || find);
   return (
     <section>
       <header className="title">
         <h1>Runs</h1>
         <Find text={text} />
-        <CallActions targets={{ list, find, selected }} filtered={filtered} none={!!listed && !listed.calls} />
+        <CallActions targets={{ list: list.roots ? { ...list, roots: false, noSteps: true } : list, find, selected }} filtered={filtered} none={!!listed && !listed.calls && !listed.nextPageToken} />
       </header>
       <div className="filters">
         <div className="segments" role="group" aria-label="State">
@@ -58,6 +65,14 @@ export function Calls() {
         <SocketFilter value={socket} />
         {run && <Chip name="run" leave={{ run: "" }}>{shortId(run)}</Chip>}
         <NameFilter label="Error" value={type} choose={(chosen) => setQuery({ type: chosen })} />
+        <NameFilter label="Tag" hint="KEY=VALUE" value={tag} choose={(chosen) => setQuery({ tag: chosen })} />
+        <NameFilter label="Key" hint="key or actor" value={key} choose={(chosen) => setQuery({ key: chosen })} />
+        {hides && (
+          <label className="choice">
+            <input type="checkbox" checked={chosen("show") === "all"} onChange={(event) => setQuery({ show: event.target.checked ? "all" : "" })} />
+            <span>Show steps and child calls</span>
+          </label>
+        )}
         {until && <Chip name="before" leave={{ until: "" }}>{exact(until).slice(0, 16)}</Chip>}
       </div>
       <Selection value={{ selected, select }}>{find ? <SearchResults request={find} /> : <CallList key={JSON.stringify(list)} request={list} filtered={filtered} />}</Selection>
@@ -94,10 +109,10 @@ export function CallList({ request, filtered }: { request: ListCallsRequest; fil
   return (
     <LiveData live={live} rows={10}>
       {(data) =>
-        data.calls?.length ? (
+        data.calls?.length || data.nextPageToken ? (
           <>
             <div className="above">
-              <span className="muted">{summary(data)}</span>
+              <span className="muted">{summary(data, request)}</span>
               {newer && (
                 <button className="chip newer" onClick={() => (setOlder([]), setNext(undefined), showNewer())}>
                   ↑ {newer} newer
@@ -107,7 +122,7 @@ export function CallList({ request, filtered }: { request: ListCallsRequest; fil
                 {request.ascend ? "Oldest first ↑" : "Newest first ↓"}
               </button>
             </div>
-            <CallTable calls={[...data.calls, ...older.filter((old) => !data.calls?.some((call) => call.id === old.id))]} />
+            <CallTable calls={[...(data.calls ?? []), ...older.filter((old) => !data.calls?.some((call) => call.id === old.id))]} />
             <More request={request} token={next ?? data.nextPageToken} found={(calls, token) => (setOlder([...older, ...calls]), setNext(token))} />
           </>
         ) : (
@@ -118,9 +133,11 @@ export function CallList({ request, filtered }: { request: ListCallsRequest; fil
   );
 }
 
-function summary(data: ListCallsResponse): string {
+function summary(data: ListCallsResponse, { roots, noTotal }: ListCallsRequest): string {
   const gates = Number(data.atGates ?? 0);
-  return `${count(data.total, "call matches", "calls match")}${gates ? `, and ${count(gates, "message is", "messages are")} waiting at gates` : ""}.`;
+  const n = noTotal ? (data.calls?.length ?? 0) : data.total;
+  if (n === 0) return "The latest calls are all steps or child calls of older runs.";
+  return `${noTotal && data.nextPageToken ? "At least " : ""}${roots ? count(n, "run") : count(n, "call matches", "calls match")}${gates ? `, and ${count(gates, "message is", "messages are")} waiting at gates` : ""}.`;
 }
 
 /** More loads the next page of a list of calls. */
@@ -146,9 +163,11 @@ export function More({ request, token, found }: { request: ListCallsRequest; tok
 }
 
 function NoCalls({ filtered, gates, request }: { filtered: boolean; gates: string | undefined; request: ListCallsRequest }) {
+  const hidden = (request.roots || request.noSteps) && <RelaxFilter filter="show" value="all" label="among steps and child calls" request={{ ...request, roots: false, noSteps: false }} />;
   if (!filtered) {
     return (
       <Empty title="No calls yet">
+        {hidden}
         <Link to={href("/deploy")}>Deploy a repository</Link>, or run: <Command>flowcli run SOCKET ARGUMENT</Command>
       </Empty>
     );
@@ -161,16 +180,17 @@ function NoCalls({ filtered, gates, request }: { filtered: boolean; gates: strin
           <Link to={href("/flows", { at: request.socket })}>See what is missing</Link>.
         </p>
       )}
+      {hidden}
       {(request.states || request.unfinished) && <RelaxFilter filter="state" label="in any state" request={{ ...request, states: undefined, unfinished: undefined }} />}
       {request.socket && <RelaxFilter filter="socket" label="at any socket" request={{ ...request, socket: undefined }} />}
       {request.since && <RelaxFilter filter="since" label="at any time" request={{ ...request, since: undefined }} />}
-      <button onClick={() => setQuery({ state: "", socket: "", run: "", since: "" })}>Show all calls</button>
+      <button onClick={() => setQuery({ state: "", socket: "", run: "", since: "", tag: "" })}>Show all calls</button>
     </Empty>
   );
 }
 
 /** RelaxFilter shows how many calls would match without one filter. */
-function RelaxFilter({ filter, label, request }: { filter: string; label: string; request: ListCallsRequest }) {
-  const total = useLive("Tasks/ListCalls", { ...request, rows: 1, results: false }, 10_000).data?.total;
-  return total && <button onClick={() => setQuery({ [filter]: "" })}>{`${count(total, "call")} ${label}`}</button>;
+function RelaxFilter({ filter, value = "", label, request }: { filter: string; value?: string; label: string; request: ListCallsRequest }) {
+  const total = useLive("Tasks/ListCalls", { ...request, rows: 1, results: false, noTotal: false }, 10_000).data?.total;
+  return total && <button onClick={() => setQuery({ [filter]: value })}>{`${count(total, "call")} ${label}`}</button>;
 }

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import type { DeadGroup, DeadInfo, ListDeadRequest } from "../api/messages";
 import { useLive } from "../live/live";
-import { CallLink, firstLine } from "../common/call";
+import { CallLink, failuresOf, firstLine, isDurable } from "../common/call";
 import { SocketFilter } from "../common/filters";
 import { ActionButton } from "../common/action";
 import { Empty, LiveData } from "../common/components";
@@ -180,7 +180,7 @@ function Letters({ group, since, alone, act }: { group: DeadGroup; since: string
               <td>
                 <Time at={letter.died} />
               </td>
-              <td className="number" data-label="Attempts">{letter.call?.attempts ?? 0}</td>
+              <td className="number" data-label="Attempts">{letter.call && isDurable(letter.call) ? Math.max(1, failuresOf(letter.call)) : (letter.call?.attempts ?? 0)}</td>
               <td className="wide">
                 <Text>{firstLine(letter.call?.error?.message)}</Text>
               </td>

@@ -1,9 +1,8 @@
 import { IconClose } from "../common/icons";
 import { useEffect, useRef, useState, type ReactNode } from "react";
-import { CallResult, ended, stateOf } from "../common/call";
+import { CallResult, ended, runTimeOf, stateOf } from "../common/call";
 import { LiveData, Skeleton, State } from "../common/components";
 import { DataView } from "../common/data-view";
-import { between } from "../common/time";
 import { Traceback } from "../common/traceback";
 import { useLive } from "../live/live";
 import { href, Link } from "../router";
@@ -64,7 +63,7 @@ function Outcome({ id }: { id: string }) {
         <div className="outcome">
           <header>
             <State of={stateOf(call)} />
-            <span className="muted">Your last run{ended(call.state) && ` · ${between(call.started ?? call.received, call.finished)}`}</span>
+            <span className="muted">Your last run{ended(call.state) && ` · ${runTimeOf(call)}`}</span>
             <Link to={href(`/calls/${id}`)}>Open</Link>
           </header>
           {call.state === "finished" ? <DataView label="Result" json={call.result ?? "null"} /> : <p className="wrap"><CallResult of={call} /></p>}

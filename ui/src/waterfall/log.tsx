@@ -2,14 +2,15 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalS
 import { callApi, toApiError, type ApiError } from "../api/client";
 import { follow } from "../api/log-stream";
 import type { LogsResponse } from "../api/messages";
-import { ended } from "../common/call";
+import { ended, failuresOf, isDurable } from "../common/call";
 import { Empty, ErrorMessage, Skeleton } from "../common/components";
 import { download } from "../common/download";
 import { Text, visible } from "../common/text";
+import { useCall } from "../live/call";
 import { appendLines, levels, linesOf, matches, mergeLogs, type LogLine } from "./log-lines";
 import { isFailed, toMillis, type Row } from "./rows";
 
-/** Only the end of a long log is retained. `flowcli task logs` prints all of it. */
+/** Only the end of a long log is retained. `flowcli logs` prints all of it. */
 const maxLength = 2_000_000;
 const shownLines = 500;
 const shownLength = 20_000;
@@ -55,11 +56,13 @@ export function Log({ id, over }: { id: string; over: boolean }) {
     read().catch((e: unknown) => !stop.signal.aborted && setError(toApiError(e)));
     return () => stop.abort();
   }, [id, shown]);
+  const differ = log?.lines[0]?.attempt !== log?.lines.at(-1)?.attempt;
+  const call = useCall(differ ? id : undefined).data;
   if (error) return <ErrorMessage error={error} />;
-  const several = log?.lines[0]?.attempt !== log?.lines.at(-1)?.attempt;
+  const several = differ && !!call && (!isDurable(call) || failuresOf(call) > 0); // the turns of a durable call also have numbers
   return (
     <Lines name={id} lines={(several ? log?.lines.map((line) => ({ ...line, step: `attempt ${line.attempt}` })) : log?.lines) ?? []} over={over && !!log}>
-      {log?.cut && <>Only the end of this log is shown. <code>flowcli task logs</code> prints all of it.</>}
+      {log?.cut && <>Only the end of this log is shown. <code>flowcli logs</code> prints all of it.</>}
     </Lines>
   );
 }

@@ -13,7 +13,7 @@ import { Frames, useSocket } from "../pages/call-links";
 import { Log, MergedLog } from "./log";
 import { flatten, segmentNames, segmentsOf, type Row } from "./rows";
 
-export const paneTabs = { input: "Input", output: "Output", log: "Logs", attempts: "Attempts" };
+export const paneTabs = { input: "Input", output: "Output", log: "Logs", attempts: "History" };
 
 interface Props {
   row: Row;
@@ -104,7 +104,7 @@ function ProgressReport({ of: { done = "0", total, message, data }, last }: { of
 }
 
 function Attempts({ call }: { call: CallInfo }) {
-  if (call.isWorkflow || isDurable(call)) return <p className="muted">A {call.isWorkflow ? "workflow" : "durable function"} has no attempts of its own. Select one of its calls.</p>;
+  if (call.isWorkflow || isDurable(call)) return <p className="muted">The timeline shows the history of a {call.isWorkflow ? "workflow" : "durable call"}. Select one of its calls.</p>;
   return (
     <Table
       rows={segmentsOf(call, Date.now())} keyOf={({ kind, from, attempt }) => `${kind} ${from} ${attempt}`}

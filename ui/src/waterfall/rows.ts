@@ -1,5 +1,5 @@
 import type { Awaited, CallInfo, Event } from "../api/messages";
-import { ended, firstLine, isActorCall, isDurable, stateOf, waitReasonOf } from "../common/call";
+import { ended, failuresOf, firstLine, isActorCall, isDurable, stateOf, waitReasonOf } from "../common/call";
 import { count } from "../common/count";
 import type { Micros } from "../common/time";
 import type { Interval } from "./scale";
@@ -10,7 +10,7 @@ export const segmentNames = { queued: "Queued", running: "Running", finished: "F
 /** Segment is a stretch of a row's bar. */
 export interface Segment extends Interval {
   kind: keyof typeof segmentNames;
-  /** For an attempt of a function, a label such as "attempt 1 on alpha". */
+  /** For an attempt of a function, a label such as "execution on alpha". After a failure, it is "attempt 1 on alpha". */
   attempt?: string;
   note?: string | undefined;
 }
@@ -66,7 +66,7 @@ export function segmentsOf(call: CallInfo, now: number): Segment[] {
     if (last && !last.attempt) last.to = from = Math.max(to, from); // the call was waiting already
     else add(last?.kind === "failed" ? "backoff" : "queued", to, { note });
   };
-  const label = (event: Event): string => `attempt ${event.attempt ?? 1}${event.node ? ` on ${event.node}` : ""}`;
+  const label = (event: Event): string => `${failuresOf(call) ? `attempt ${event.attempt ?? 1}` : "execution"}${event.node ? ` on ${event.node}` : ""}`;
   // The turns of a durable function are not attempts.
   if (call.isWorkflow || (isDurable(call) && call.attempts)) return [{ kind: kindOf(call.state), from, to: endOf(call, now) }];
   let running: Event | undefined;
@@ -127,6 +127,16 @@ export const formatDeadline = (at: number): string => new Date(at).toLocaleStrin
 
 /** flatten returns a row and all of its descendants. */
 export const flatten = (row: Row): Row[] => [row, ...row.children.flatMap(flatten)];
+
+/** failedStepOf returns the row of the step that made a durable call or a workflow fail. The function may have caught the failures of other steps. */
+export function failedStepOf(top: Row): Row | undefined {
+  const { call } = top;
+  if (!call || !isFailed(top.state) || !(isDurable(call) || call.isWorkflow || call.workflow)) return undefined;
+  const hasFailed = (row: Row): boolean => !!row.id && isFailed(row.state);
+  const failed = top.children.flatMap(flatten).filter((row) => hasFailed(row) && !row.children.flatMap(flatten).some(hasFailed));
+  const error = `${call.error?.type}: ${firstLine(call.error?.message)}`;
+  return failed.findLast((row) => (row.call?.error ? row.call.error.message === call.error?.message : row.note === error)) ?? failed.at(-1);
+}
 
 const maxDepth = 8;
 

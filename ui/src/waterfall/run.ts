@@ -21,6 +21,8 @@ const [slowestPerSocket, maxSlowest] = [10, 50];
 export interface Run {
   /** The row of the whole run. It has no children until they are loaded. */
   top: Row;
+  /** Whether the children are still loading. */
+  loading: boolean;
   /** Whether some calls of the run are not loaded. */
   partial: boolean;
   /** Why the children could not be loaded. */
@@ -76,7 +78,7 @@ export function useRun(call: CallInfo, workflow: CallInfo | undefined): Run {
     // An item of a map is approved on the page of the workflow that contains the map.
     return call.isWorkflow && call.path ? row : { ...row, children: [...row.children, ...(call.awaits ?? []).map((awaited) => awaitedRow(awaited, now))] };
   }, [call, workflow, root, parts, journal, loading, small.data, failed, open, sample, slowest, now]);
-  return { top, partial: large && (!root || !!sample?.nextPageToken), error: [small.error, head.error].find((error) => error && !error.temporary) };
+  return { top, loading: !small.error && (loading || (!!tracking && !small.data)), partial: large && (!root || !!sample?.nextPageToken), error: [small.error, head.error].find((error) => error && !error.temporary) };
 }
 
 /** useSlowest loads the slowest calls of a run, which the node finds with SQL, and the calls with the given IDs. */

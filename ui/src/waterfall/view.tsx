@@ -8,7 +8,7 @@ import { ReviewButton } from "../workflow/approvals";
 import { ApprovalDialog, RerunDialog } from "../workflow/dialogs";
 import { RunGraph, type Definition } from "./graph";
 import { Pane, paneTabs } from "./pane";
-import { flatten, type Row } from "./rows";
+import { failedStepOf, flatten, type Row } from "./rows";
 import type { Run } from "./run";
 import { Waterfall } from "./waterfall";
 
@@ -23,12 +23,13 @@ interface Props {
 }
 
 /** RunView shows a run's waterfall or graph next to the details of the selected row. */
-export function RunView({ call, workflow, run: { top, partial, error }, graph, children }: Props) {
+export function RunView({ call, workflow, run: { top, loading, partial, error }, graph, children }: Props) {
   const { query } = useRoute();
   const [rerunFrom, setRerunFrom] = useState<string>();
   const [awaited, setAwaited] = useState<Awaited>();
   const chosen = flatten(top).find(({ key }) => key === query.get("row"));
-  const row = chosen ?? top;
+  const failed = failedStepOf(top);
+  const row = chosen ?? (query.has("row") ? top : (failed ?? top));
   const tab = Object.keys(paneTabs).find((key) => key === query.get("pane")) ?? (query.get("tab") === "log" ? "log" : ""); // earlier releases linked to ?tab=log
   const owner = workflow ?? call;
   const select = ({ key }: Row) => setQuery({ row: key }, true);
@@ -36,7 +37,8 @@ export function RunView({ call, workflow, run: { top, partial, error }, graph, c
   return (
     <div className={chosen ? "run-view chosen" : "run-view"}>
       <div>
-        {graph ? <RunGraph definition={graph} top={top} selected={row} select={select} /> : <Waterfall top={top} selected={row} select={select} review={review} />}
+        {graph ? <RunGraph definition={graph} top={top} selected={row} select={select} /> : <Waterfall top={top} selected={row} revealed={failed} select={select} review={review} />}
+        {loading && <p className="muted" role="status">Loading the calls of this run…</p>}
         {error && <ErrorMessage error={error} />}
         {partial && !graph && (
           <p className="muted">
@@ -49,7 +51,7 @@ export function RunView({ call, workflow, run: { top, partial, error }, graph, c
       <Pane row={row} page={call.id} tab={tab} setTab={(pane) => setQuery({ pane }, true)}>
         {graph && review(row)}
         {workflow && ended(workflow.state) && row.path && <button title="Start a new workflow from this part" onClick={() => setRerunFrom(row.path)}>{retryVerb(workflow)} from here…</button>}
-        {chosen && <button className="icon" aria-label="Close" title="Show the whole run" onClick={() => setQuery({ row: "" }, true)}><IconClose /></button>}
+        {(chosen || row !== top) && <button className="icon" aria-label="Close" title="Show the whole run" onClick={() => setQuery({ row: failed ? "none" : "" }, true)}><IconClose /></button>}
       </Pane>
       {rerunFrom !== undefined && <RerunDialog call={owner} from={rerunFrom} close={() => setRerunFrom(undefined)} />}
       {awaited && <ApprovalDialog call={owner} awaited={awaited} close={() => setAwaited(undefined)} />}

@@ -15,13 +15,15 @@ const tickSpacing = 64;
 interface Props {
   top: Row;
   selected: Row;
+  /** A row that is visible initially, even in a collapsed row or beyond the first rows. */
+  revealed: Row | undefined;
   select: (row: Row) => void;
   /** review returns the button of a row that awaits approval. */
   review: (row: Row) => ReactNode;
 }
 
 /** Waterfall shows when each row of a run waited and ran, on one time axis. */
-export function Waterfall({ top, selected, select, review }: Props) {
+export function Waterfall({ top, selected, revealed, select, review }: Props) {
   const [toggled, setToggled] = useState<ReadonlySet<string>>(new Set());
   const [limits, setLimits] = useState<Record<string, number>>({});
   const segments = flatten(top).flatMap((row) => row.segments);
@@ -50,7 +52,8 @@ export function Waterfall({ top, selected, select, review }: Props) {
   const lines: ReactNode[] = [];
   const indent = (depth: number) => ({ paddingInlineStart: `${0.3 + 1.1 * Math.min(depth, 8)}rem` });
   const add = (row: Row, depth: number) => {
-    const open = !!row.collapsed === toggled.has(row.key);
+    const leading = revealed && row.children.find((child) => flatten(child).includes(revealed));
+    const open = (!!row.collapsed && !leading) === toggled.has(row.key);
     const toggle = () => setToggled(new Set(toggled.has(row.key) ? [...toggled].filter((key) => key !== row.key) : [...toggled, row.key]));
     const duration = durationOf(row);
     lines.push(
@@ -73,8 +76,8 @@ export function Waterfall({ top, selected, select, review }: Props) {
     );
     if (!open) return;
     const limit = limits[row.key] ?? (row.ranked ? firstItems : firstRows);
-    for (const child of row.children.slice(0, limit)) add(child, depth + 1);
-    const rest = row.children.slice(limit);
+    for (const child of row.children.filter((child, i) => i < limit || child === leading)) add(child, depth + 1);
+    const rest = row.children.slice(limit).filter((child) => child !== leading);
     const extent = extentOf(rest.flatMap((child) => child.segments));
     if (rest.length === 0) return;
     lines.push(
