@@ -1,11 +1,13 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -87,5 +89,41 @@ func (c *Client) Resume(ctx context.Context) (*messages.ObjectResponse, error) {
 func (c *Client) FinishUpgrade(ctx context.Context) (*messages.ObjectResponse, error) {
 	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.whole.FinishUpgrade(ctx, connect.NewRequest(&messages.FinishUpgradeRequest{})))
+	})
+}
+
+// Export streams the selected actors and calls to receive. The export is complete only if the error is
+// nil. Errors: Invalid, NotFound, Denied, Unavailable.
+func (c *Client) Export(ctx context.Context, request *messages.ExportDataRequest, receive func(*messages.ExportPiece) error) error {
+	var broken error // an export cannot be retried once receive has a part of it
+	_, err := do(ctx, c, func(ctx context.Context, at *lane) (none struct{}, _ error) {
+		stream, err := at.whole.Export(ctx, connect.NewRequest(request))
+		if err != nil {
+			return none, err
+		}
+		defer stream.Close()
+		started := false
+		for stream.Receive() {
+			piece := stream.Msg()
+			if proto.Size(piece) == 0 { // a heartbeat
+				continue
+			}
+			if started, broken = true, receive(piece); broken != nil || piece.Summary != nil {
+				return none, nil
+			}
+		}
+		if err = cmp.Or(stream.Err(), io.ErrUnexpectedEOF); !started || ctx.Err() != nil {
+			return none, err
+		}
+		broken = messages.Errorf(messages.Unavailable, "export", "", "the export was interrupted: %v", restored(err)).WithHint("run it again")
+		return none, nil
+	})
+	return cmp.Or(err, broken)
+}
+
+// Import creates or replaces a batch of actors. Errors: Invalid, NotFound, Denied, Conflict, Unavailable.
+func (c *Client) Import(ctx context.Context, request *messages.ImportRequest) (*messages.ImportResponse, error) {
+	return do(ctx, c, func(ctx context.Context, at *lane) (*messages.ImportResponse, error) {
+		return answer(at.whole.Import(ctx, connect.NewRequest(request)))
 	})
 }

@@ -32,6 +32,11 @@ func (c *Copy) Index() uint64 { return c.view.at.applied }
 // View returns a reader for the state. It panics with a ReadError if the disk fails.
 func (c *Copy) View() kv.View { return c.view }
 
+// Read calls read with the state. It returns a ReadError if the disk fails.
+func (c *Copy) Read(read func(kv.View) error) error {
+	return readable(func() error { return read(c.view) })
+}
+
 // Write writes the state in the snapshot format that peers receive.
 func (c *Copy) Write(to io.Writer) error {
 	h := head{record: c.view.at}

@@ -22,6 +22,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/compose"
 	"github.com/elasticcode/flow/internal/api/endpoints"
 	"github.com/elasticcode/flow/internal/api/erasures"
+	"github.com/elasticcode/flow/internal/api/exports"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/journals"
 	"github.com/elasticcode/flow/internal/api/keyed"
@@ -79,6 +80,9 @@ type Config struct {
 
 	// Backup writes backups of the network. nil: there are none.
 	Backup operations.Backup
+
+	// Snapshots holds partitions for an export. If it is nil, there are no exports.
+	Snapshots exports.Snapshots
 
 	// Blobs stores the data of blobs. Uploads and downloads need it.
 	Blobs blobs.Store
@@ -215,7 +219,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
 	paths.service(messagesconnect.NewGeneratorsHandler(durable, options...))
 	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Actors: actors, Metrics: stored, Guard: guard}), options...))
-	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs}, options...))
+	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs, exports.New(cluster, reader, calls.Blobs, config.Snapshots)}, options...))
 	paths.service(messagesconnect.NewAccessHandler(guard.Service(), options...))
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), polled...))
 	functions := endpoints.New(reader, guard, calls.Blobs, paths.mux)
@@ -272,6 +276,7 @@ type objectsHandler struct {
 type operationsHandler struct {
 	*operations.Service
 	*blobMethods
+	*exportMethods
 }
 
 // An embedded type needs a name of its own.
@@ -284,6 +289,7 @@ type (
 	bulkMethods    = bulk.Service
 	erasureMethods = erasures.Service
 	blobMethods    = blobs.Service
+	exportMethods  = exports.Service
 )
 
 // Tree makes the command that starts the workflow that the function of a call has answered with,

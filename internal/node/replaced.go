@@ -28,7 +28,7 @@ func (c fencedCluster) refusal() error {
 func (c fencedCluster) Propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
 	switch m.(type) {
 	case *messages.Enqueue, *messages.EnqueueBatch, *messages.EnqueueLane, *messages.Publish, *messages.StartWorkflow, *messages.RerunCall, *messages.RewindCall,
-		*messages.RedriveDead, *messages.Backfill, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.SetState:
+		*messages.RedriveDead, *messages.Backfill, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.SetState, *messages.ImportActors:
 		if err := c.refusal(); err != nil {
 			return nil, nil, err
 		}

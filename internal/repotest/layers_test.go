@@ -32,7 +32,7 @@ var layers = []layer{
 	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records"},
 
 	// Servers and clients share these libraries.
-	{name: "formats", imports: "messages", folders: `internal/calendar internal/signature internal/yamlpaste
+	{name: "formats", imports: "messages", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
 		internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
@@ -40,11 +40,12 @@ var layers = []layer{
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
 	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state"},
 	{name: "query", folders: "internal/node/query", imports: "messages kv records state"},
+	{name: "export", folders: "internal/archive/export", imports: "messages kv state formats blob query"},
 	{name: "planner", folders: "internal/calendar/planner", imports: "messages kv state formats"},
 
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery"},
-	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob formats query"},
+	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob formats query export"},
 	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob formats gosdk"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
@@ -53,9 +54,9 @@ var layers = []layer{
 	// These write and read backups.
 	{name: "archive", folders: "internal/archive", imports: "messages kv plant records blob"},
 	{name: "bucket", folders: "internal/archive/bucket", imports: "messages blob archive"},
-	{name: "backup", folders: "internal/archive/backup", imports: "messages kv plant goroutines state blob replication archive"},
+	{name: "backup", folders: "internal/archive/backup", imports: "messages kv plant goroutines state blob query replication archive"},
 	{name: "continuous", folders: "internal/archive/continuous", imports: "messages goroutines blob archive bucket backup", inTests: "replication"},
-	{name: "restore", folders: "internal/archive/restore", imports: "messages kv plant records state discovery blob replication archive bucket"},
+	{name: "restore", folders: "internal/archive/restore", imports: "messages kv plant records state discovery blob query replication archive bucket"},
 
 	// These assemble the packages above.
 	{name: "node", folders: "internal/node", imports: "*"},
@@ -63,7 +64,7 @@ var layers = []layer{
 	{name: "bench", folders: "cmd/bench", imports: "*"},
 	{name: "ui", folders: "ui", imports: "messages"},
 	// flowcli reaches a network only through the client, so other programs can do all that it does.
-	{name: "flowcli", folders: "cmd/flowcli", imports: "messages embedded formats gosdk discovery blob code client archive bucket restore"},
+	{name: "flowcli", folders: "cmd/flowcli", imports: "messages embedded formats gosdk discovery blob code client export archive bucket restore"},
 	{name: "flow-node", folders: "cmd/node", imports: "messages blob bucket restore node ui", inTests: "advice flowcli"},
 	{name: "sim-command", folders: "cmd/sim", imports: "plant sim"},
 	{name: "dist", folders: "cmd/dist", imports: "embedded"},

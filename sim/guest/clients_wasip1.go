@@ -44,6 +44,9 @@ func runClients() error {
 	for eraser := range l.flow.Erasers {
 		wait.Go(func() { l.erase(ctx, eraser) })
 	}
+	for n := range l.flow.Importers {
+		wait.Go(func() { l.recoverActors(ctx, n) })
+	}
 	for caller := range l.callers {
 		wait.Go(func() { l.call(ctx, caller) })
 	}

@@ -35,6 +35,8 @@ type Flow struct {
 
 	Erasers int `json:"erasers,omitempty" yaml:"erasers"` // the number of clients that erase their calls
 
+	Importers int `json:"importers,omitempty" yaml:"importers"` // the number of clients that export and import actors
+
 	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
 
 	// Concurrency is the setting of that name for all code. Each node then runs calls on wide slots.
@@ -174,6 +176,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.Erasers < 0 || f.Erasers > maxErasers {
 		return fmt.Errorf("invalid erasers %d: must be from 0 to %d", f.Erasers, maxErasers)
+	}
+	if f.Importers < 0 || f.Importers > f.Stateful {
+		return fmt.Errorf("invalid importers %d: must be from 0 to the number of stateful clients", f.Importers)
 	}
 	if f.Stateful < 0 || f.Stateful > maxStateful {
 		return fmt.Errorf("invalid stateful %d: must be from 0 to %d", f.Stateful, maxStateful)

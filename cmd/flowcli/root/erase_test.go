@@ -30,7 +30,7 @@ func (f *fake) ListErasures(context.Context, *connect.Request[messages.ListErasu
 func TestEraseNeedsASelectorAReasonAndAConfirmation(t *testing.T) {
 	s := newShell(t, sampleNetwork())
 	for line, complaint := range map[string]string{
-		"--reason r --yes":                     "a call ID, --tag or --actor is required",
+		"--reason r --yes":                     "a call ID, --tag, --actor or --class is required",
 		"--tag a=1 --yes":                      "--reason is required",
 		"--tag a=1 --tag b=2 --reason r --yes": "only one --tag",
 		"--tag a=1 --tag a=2 --reason r --yes": "tag",

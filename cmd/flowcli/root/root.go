@@ -26,6 +26,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/commands/doctor"
 	"github.com/elasticcode/flow/cmd/flowcli/commands/erase"
 	"github.com/elasticcode/flow/cmd/flowcli/commands/explain"
+	"github.com/elasticcode/flow/cmd/flowcli/commands/export"
 	"github.com/elasticcode/flow/cmd/flowcli/commands/object"
 	"github.com/elasticcode/flow/cmd/flowcli/commands/repository"
 	"github.com/elasticcode/flow/cmd/flowcli/commands/reproduce"
@@ -129,7 +130,7 @@ flowcli -o json ls calls`,
 	)
 	root.AddCommand(grouped(groupNouns, object.NewSocket(c))...)
 	root.AddCommand(
-		grouped(groupNetwork, doctor.NewStatus(c), cluster.NewMetrics(c), cluster.NewUI(c), cluster.NewNetwork(c), doctor.New(c, Run), backup.New(c), erase.New(c), doctor.NewUpgrade(c), node,
+		grouped(groupNetwork, doctor.NewStatus(c), cluster.NewMetrics(c), cluster.NewUI(c), cluster.NewNetwork(c), doctor.New(c, Run), backup.New(c), export.New(c), export.NewImport(c), erase.New(c), doctor.NewUpgrade(c), node,
 			auth.NewWhoami(c), auth.NewCanI(c), auth.NewLogin(c), auth.NewLogout(c), auth.NewToken(c), auth.NewOIDC(c))...,
 	)
 	root.AddCommand(grouped(groupOther, newCompletion(c), sdk.New(c), newVersion(c))...)

@@ -39,6 +39,7 @@ func Serve(t *testing.T, configure ...func(*api.Config)) *Server {
 	for _, c := range configure {
 		c(&config)
 	}
+	config.Snapshots = w.holdWith(config.Blobs)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ const blank = "(erased)"
 type auditField struct{ object, text string }
 
 // blankedAudit returns new fields for the audit records that name a selected call, key or actor.
-func (s *selection) blankedAudit(view kv.View) (blanked []*messages.BlankedAudit) {
+func (s *plan) blankedAudit(view kv.View) (blanked []*messages.BlankedAudit) {
 	replacements := s.replacements()
 	var records []*messages.Audited
 	var next []byte
@@ -37,36 +37,36 @@ func (s *selection) blankedAudit(view kv.View) (blanked []*messages.BlankedAudit
 }
 
 // replacements returns the blanked forms of the fields that package keyed records.
-func (s *selection) replacements() map[auditField]string {
+func (s *plan) replacements() map[auditField]string {
 	all := map[auditField]string{}
 	add := func(object, prefix, key string) { all[auditField{object, prefix + key}] = prefix + blank }
-	for _, c := range s.calls {
+	for _, c := range s.Calls {
 		if c.Key != "" {
 			add(c.Socket, "mailbox ", c.Key)
 		}
 	}
-	for _, a := range s.actors {
-		for _, socket := range a.sockets {
-			add(socket, "mailbox ", a.id)
+	for _, a := range s.Actors {
+		for _, socket := range a.Sockets {
+			add(socket, "mailbox ", a.ID)
 		}
-		for _, prefix := range a.prefixes { // by name, because the processor may have been deleted and added again
+		for _, prefix := range a.Prefixes { // by name, because the processor may have been deleted and added again
 			processor, class := messages.SplitClass(prefix)
-			add(processor, "actor "+class+" ", a.id)
+			add(processor, "actor "+class+" ", a.ID)
 		}
-		if a.command != nil {
-			add(a.command.Processor, "actor "+a.command.Class+" ", a.id)
+		if a.Command != nil {
+			add(a.Command.Processor, "actor "+a.Command.Class+" ", a.ID)
 		}
 	}
 	return all
 }
 
-func (s *selection) withoutCallIDs(text string) string {
+func (s *plan) withoutCallIDs(text string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
 		if !strings.Contains(word, "-") {
 			continue
 		}
-		if id, err := messages.ParseCallID(word); err == nil && (s.calls[id] != nil || slices.Contains(s.named, id)) {
+		if id, err := messages.ParseCallID(word); err == nil && (s.Calls[id] != nil || slices.Contains(s.Named, id)) {
 			words[i] = blank
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/node/query/selection"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -35,7 +36,7 @@ func (s *Service) erase(ctx context.Context, m *messages.EraseRequest) (*message
 	if err := selected.find(ctx); err != nil {
 		return nil, err
 	}
-	receipt := &messages.Erasure{Reason: m.Reason, Calls: uint32(len(selected.calls)), Actors: selected.countActors()}
+	receipt := &messages.Erasure{Reason: m.Reason, Calls: uint32(len(selected.Calls)), Actors: selected.countActors()}
 	var blanked []*messages.BlankedAudit
 	err = s.model(ctx, func(view kv.View) error {
 		receipt.Sinks, blanked = selected.sinks(view), selected.blankedAudit(view)
@@ -77,28 +78,28 @@ func (s *Service) begin(ctx context.Context, e *messages.Erasure, blanked []*mes
 	}
 }
 
-func (s *Service) delete(ctx context.Context, selected *selection) error {
-	for _, a := range selected.actors {
-		if a.command == nil {
+func (s *Service) delete(ctx context.Context, selected *plan) error {
+	for _, a := range selected.Actors {
+		if a.Command == nil {
 			continue
 		}
-		if _, err := s.propose(ctx, a.partition, a.command); err != nil {
+		if _, err := s.propose(ctx, a.Partition(), a.Command); err != nil {
 			return err
 		}
 	}
-	if len(selected.actors) > 0 { // reminders have ended, and another method may have read the state
+	if len(selected.Actors) > 0 { // reminders have ended, and another method may have read the state
 		if err := selected.find(ctx); err != nil {
 			return err
 		}
 	}
 	for _, generation := range selected.childrenFirst() {
-		for group, ids := range byPartition(generation, messages.MaxErased) {
+		for group, ids := range selection.ByPartition(generation, messages.MaxErased) {
 			if err := s.deleteCalls(ctx, group, ids); err != nil {
 				return err
 			}
 		}
 	}
-	return s.scan(ctx, selected.groups, &messages.ErasableQuery{Remains: true}, func(group messages.GroupID, page *messages.ErasablePage) (err error) {
+	return selection.Scan(ctx, selected.source, selected.Groups, &messages.ErasableQuery{Remains: true}, func(group messages.GroupID, page *messages.ErasablePage) (err error) {
 		if len(page.Blocks) > 0 {
 			_, err = s.propose(ctx, group, &messages.EraseRemains{Blocks: page.Blocks})
 		}
@@ -123,9 +124,9 @@ func (s *Service) deleteCalls(ctx context.Context, group messages.GroupID, ids [
 }
 
 // sinks returns the names of the sinks of the selected calls' sockets.
-func (s *selection) sinks(view kv.View) (names []string) {
+func (s *plan) sinks(view kv.View) (names []string) {
 	ids := map[string]bool{}
-	for _, c := range s.calls {
+	for _, c := range s.Calls {
 		for _, id := range c.Sinks {
 			ids[id] = true
 		}

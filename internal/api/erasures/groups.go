@@ -2,8 +2,6 @@ package erasures
 
 import (
 	"context"
-	"iter"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -32,8 +30,14 @@ func (s *Service) propose(ctx context.Context, group messages.GroupID, command p
 	return reply, rpc.Refusal(reply, err)
 }
 
-// query performs a linearizable read of a partition.
-func (s *Service) query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
+// live reads the partitions as they are now.
+type live struct{ *Service }
+
+// Frozen implements selection.Source.
+func (live) Frozen() bool { return false }
+
+// Query performs a linearizable read of a partition.
+func (s live) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	q.Group = uint32(group)
@@ -43,29 +47,12 @@ func (s *Service) query(ctx context.Context, group messages.GroupID, q *messages
 	return s.cluster.Query(ctx, q)
 }
 
-// scan passes every page of a query in some partitions to visit.
-func (s *Service) scan(ctx context.Context, groups []messages.GroupID, q *messages.ErasableQuery, visit func(messages.GroupID, *messages.ErasablePage) error) error {
-	for _, group := range groups {
-		for more := true; more; more = len(q.From) > 0 {
-			response, err := s.query(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Erasable{Erasable: proto.CloneOf(q)}})
-			if err != nil {
-				return err
-			}
-			if err := visit(group, response.Erasable); err != nil {
-				return err
-			}
-			q.From = response.Erasable.Next
-		}
-	}
-	return nil
-}
-
-// awaitDelivery waits until a partition has delivered the messages that are in its outboxes now.
-func (s *Service) awaitDelivery(ctx context.Context, group messages.GroupID) error {
+// AwaitDelivery waits until a partition has delivered the messages that are in its outboxes now.
+func (s live) AwaitDelivery(ctx context.Context, group messages.GroupID) error {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	for progress := new(messages.ReleaseProgress); progress.Stage < erasure.Delivered; {
-		response, err := s.query(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Release{Release: progress}})
+		response, err := s.Query(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Release{Release: progress}})
 		if err != nil {
 			return err
 		}
@@ -75,21 +62,4 @@ func (s *Service) awaitDelivery(ctx context.Context, group messages.GroupID) err
 		progress = response.Release
 	}
 	return nil
-}
-
-// byPartition yields IDs in chunks of at most size that belong to one partition.
-func byPartition(ids []messages.CallID, size int) iter.Seq2[messages.GroupID, [][]byte] {
-	return func(yield func(messages.GroupID, [][]byte) bool) {
-		var groups [messages.MaxPartitions + 1][][]byte
-		for _, id := range ids {
-			groups[id.Partition()] = append(groups[id.Partition()], id.Bytes())
-		}
-		for group, all := range groups {
-			for chunk := range slices.Chunk(all, size) {
-				if !yield(messages.GroupID(group), chunk) {
-					return
-				}
-			}
-		}
-	}
 }

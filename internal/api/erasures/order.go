@@ -4,28 +4,29 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/node/query/selection"
 	"github.com/elasticcode/flow/messages"
 )
 
 // childrenFirst returns the selected calls in generations, none of which has a child in itself or in a
 // later one. After an interruption, the same request therefore still reaches every remaining call.
-func (s *selection) childrenFirst() (generations [][]messages.CallID) {
+func (s *plan) childrenFirst() (generations [][]messages.CallID) {
 	parents, children := map[messages.CallID][]messages.CallID{}, map[messages.CallID]int{}
 	link := func(parent, child messages.CallID) {
-		if s.calls[parent] != nil && s.calls[child] != nil {
+		if s.Calls[parent] != nil && s.Calls[child] != nil {
 			parents[child] = append(parents[child], parent)
 			children[parent]++
 		}
 	}
-	for id, c := range s.calls {
+	for id, c := range s.Calls {
 		for _, parent := range c.Parents {
 			link(messages.CallIDFrom(parent), id)
 		}
 		link(id, messages.CallIDFrom(c.Redriven))
 	}
-	leaves := slices.DeleteFunc(slices.Collect(maps.Keys(s.calls)), func(id messages.CallID) bool { return children[id] > 0 })
+	leaves := slices.DeleteFunc(slices.Collect(maps.Keys(s.Calls)), func(id messages.CallID) bool { return children[id] > 0 })
 	for len(leaves) > 0 {
-		slices.SortFunc(leaves, compareIDs)
+		slices.SortFunc(leaves, selection.CompareIDs)
 		generations = append(generations, leaves)
 		var next []messages.CallID
 		for _, id := range leaves {
@@ -39,5 +40,5 @@ func (s *selection) childrenFirst() (generations [][]messages.CallID) {
 		leaves = next
 	}
 	// Clients choose the parents of their calls, so the remaining calls may form a cycle.
-	return append(generations, slices.SortedFunc(maps.Keys(children), compareIDs))
+	return append(generations, slices.SortedFunc(maps.Keys(children), selection.CompareIDs))
 }

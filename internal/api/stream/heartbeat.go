@@ -97,6 +97,10 @@ func heartbeatAfter(m, previous any) any {
 		return m
 	case *messages.MetricsReport:
 		return m.WithoutPoints()
+	case *messages.ExportPiece:
+		if m.Summary == nil {
+			return &messages.ExportPiece{}
+		}
 	case *messages.BackupPiece:
 		if !m.Last {
 			return &messages.BackupPiece{}

@@ -17,7 +17,7 @@ import (
 
 // A node has replicas of only some groups, so a backup requests the rest from other nodes, with one
 // connection per group. The client sends a snapshotRequest as a line of JSON, and then one byte for each
-// request: entries or state. A response is a sequence of parts, each with a 4-byte length. It ends
+// request: entries, state, or a query that follows as a part. A response is a sequence of parts, each with a 4-byte length. It ends
 // with an empty part, or with a part that has errorFlag set and contains an error. The server holds
 // the snapshot until the connection closes.
 type snapshotRequest struct {
@@ -28,9 +28,11 @@ type snapshotRequest struct {
 const (
 	wantEntries = 'e'
 	wantState   = 's'
+	wantQuery   = 'q' // from LevelImports on
 
 	errorFlag   = 1 << 31 // set in a length if the part is an error message
 	maxPart     = messages.MaxEntryBytes + 64<<10
+	maxRequest  = 4 << 20
 	entryPrefix = 8 + 8 + 8 + 1
 
 	// goneMark starts an error part of kind Gone, after which the client needs a full backup.
@@ -40,7 +42,8 @@ const (
 // Serve handles one connection from Request, and closes it. It calls hold to take the snapshot.
 func Serve(ctx context.Context, conn net.Conn, hold func(context.Context, messages.GroupID, []uint64) (Snapshot, error)) error {
 	defer conn.Close()
-	in := bufio.NewReader(io.LimitReader(conn, 1<<20))
+	limited := &io.LimitedReader{R: conn, N: maxRequest}
+	in := bufio.NewReader(limited)
 	line, err := in.ReadBytes('\n')
 	if err != nil {
 		return err
@@ -58,6 +61,7 @@ func Serve(ctx context.Context, conn net.Conn, hold func(context.Context, messag
 		return err
 	}
 	for {
+		limited.N = maxRequest
 		want, err := in.ReadByte()
 		if err != nil {
 			return err
@@ -67,6 +71,8 @@ func Serve(ctx context.Context, conn net.Conn, hold func(context.Context, messag
 			err = held.Entries(ctx, func(e raftstore.Entry) error { return out.part(encodeEntry(e)) })
 		case wantState:
 			err = held.State(ctx, out)
+		case wantQuery:
+			err = serveQuery(ctx, held, in, out)
 		default:
 			err = fmt.Errorf("internal error: unknown snapshot request %q", want)
 		}

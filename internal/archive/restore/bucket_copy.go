@@ -311,6 +311,9 @@ func (c *bucketCopy) finish(r Restored) (_ Restored, err error) {
 	if r.Calls, err = c.b.calls(); err != nil {
 		return r, err
 	}
+	if c.options.inspect != nil {
+		return r, c.options.inspect(c.b, r)
+	}
 	if err := c.forget(); err != nil {
 		return r, err
 	}

@@ -93,6 +93,8 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		page, err := partition.Actors(view, messages.GroupID(request.GetGroup()), q.Actors)
 		to.Actors = page
 		return err
+	case *messages.QueryRequest_ActorData:
+		to.ActorData = partition.ActorData(view, q.ActorData, now)
 	case *messages.QueryRequest_Erasable:
 		to.Erasable = erasure.Search(view, q.Erasable)
 	case *messages.QueryRequest_Release:

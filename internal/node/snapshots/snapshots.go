@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/backup"
+	"github.com/elasticcode/flow/internal/archive/export"
 	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -55,6 +56,15 @@ func (s *Service) Backup(ctx context.Context, request *messages.BackupRequest, t
 			return err
 		}
 	}
+}
+
+// Hold calls read with snapshots of some partitions. See backup.Hold.
+func (s *Service) Hold(ctx context.Context, groups []messages.GroupID, read func(export.Source) error) error {
+	source, err := s.BackupSource(ctx)
+	if err != nil {
+		return err
+	}
+	return backup.Hold(ctx, source, groups, func(held *backup.Held) error { return read(held) })
 }
 
 // BackupSource returns the network as the source of a backup that starts now.

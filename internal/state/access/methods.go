@@ -288,6 +288,8 @@ var methods = map[string]Rule{
 	table + "Describe": {who: authenticated},
 
 	whole + "Backup":        network[*messages.BackupRequest](All), // a backup contains everything
+	whole + "Export":        requires(exportData),
+	whole + "Import":        requires(importActors),
 	whole + "BackupKept":    network[*messages.BackupKeptRequest](All),
 	whole + "Pause":         network[*messages.PauseRequest](InitDB),
 	whole + "Resume":        network[*messages.ResumeRequest](InitDB),

@@ -73,6 +73,10 @@ func (c *change) recordEdit(m *messages.RecordEdit) *messages.Error {
 	if o == nil {
 		return missing(c, op, m.Name, m.Kind, m.Name)
 	}
+	if m.Verb != "" && FeatureLevel(c) >= messages.LevelImports {
+		c.recordTransfer(m, o)
+		return nil
+	}
 	c.auditAs(m.By, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{m.Field}, Detail: c.auditDetail(m.Detail)})
 	return nil
 }

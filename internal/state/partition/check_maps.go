@@ -32,6 +32,9 @@ func (c *check) storedMaps() (logs []uint64) {
 		delete(counts, h.Generation)
 		logs = append(logs, h.Undo)
 	}
+	for _, generation := range storedmap.StagedGenerations(c.view) {
+		c.that(c.continues(timer.PurgeMaps, generation), "the imported maps of generation %d never expire", generation)
+	}
 	for _, generation := range slices.Sorted(maps.Keys(counts)) {
 		c.that(c.continues(timer.PurgeMaps, generation), "the map entries of generation %d have no actor", generation)
 	}

@@ -33,7 +33,7 @@ func showJournal(ctx context.Context, c *cli.CLI, net *client.Client, id string)
 		return err
 	}
 	if c.Structured() {
-		return c.WriteDocument(journalDocument(journal))
+		return c.WriteDocument(JournalDocument(journal))
 	}
 	timeline := table.Table{Header: []string{"Turn", "Time (UTC)", "Event", "Line", "Call"}, Wrap: true}
 	hidden := max(len(journal.Turns)-maxShownTurns, 0)
@@ -257,7 +257,8 @@ func waitText(call *messages.CallInfo, turn *messages.Turn, last bool) string {
 	return text
 }
 
-func journalDocument(j *messages.Journal) document.Object {
+// JournalDocument returns a durable call with its journal.
+func JournalDocument(j *messages.Journal) document.Object {
 	turns := []document.Object{}
 	for _, turn := range j.Turns {
 		requests := []document.Object{}

@@ -91,8 +91,8 @@ func showAudit(c *cli.CLI, found *messages.ListAuditResponse) error {
 }
 
 func auditAction(r *messages.Audited) string {
-	if r.Verb == "erase" { // the record belongs to the network, which was not erased
-		return "erase data"
+	if r.Verb == "erase" || r.Verb == "export" || r.Verb == "import" { // the record's object only holds the data
+		return r.Verb + " data"
 	}
 	return r.Verb + " " + r.Kind.Word()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/indexkey"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
@@ -25,6 +26,9 @@ func New(c *cli.CLI) *cobra.Command {
 everything that the call IDs, --tag or --actor select. It erases nothing if one of those
 calls is unfinished. If it is interrupted, run it again.
 
+--class selects up to 256 actors, but not their calls. "flowcli export" takes the same
+selectors, and shows the data first.
+
 The servers then remove the data from their files in the background. "flowcli ls erasures"
 shows their progress. Copies in sinks and in backup files are not erased.`,
 		Example: "flowcli erase --tag customer=42 --actor shop.Cart/42 --reason TICKET-7\nflowcli erase --tag customer=42 --reason TICKET-7 --dry-run",
@@ -33,6 +37,8 @@ shows their progress. Copies in sinks and in backup files are not erased.`,
 	request, flags := new(messages.EraseRequest), cmd.Flags()
 	tags := flagvalue.TagFlag(cmd, "erase the calls with this tag, as KEY=VALUE")
 	flags.StringArrayVar(&request.Actors, "actor", nil, "erase this actor and its calls, as PROCESSOR.CLASS/ID; can be repeated")
+	flags.StringVar(&request.Class, "class", "", "erase the actors of this class without their calls, as PROCESSOR.CLASS")
+	where := flags.StringArray("where", nil, "with --class: only the actors whose indexed attribute matches, as in status=open")
 	flags.StringVar(&request.Reason, "reason", "", "required; stored in the audit log, so use a ticket number and no personal data")
 	dryRun := flags.Bool("dry-run", false, "only show how many calls and actors would be erased")
 	yes := flags.Bool("yes", false, "skip the confirmation prompt")
@@ -41,14 +47,21 @@ shows their progress. Copies in sinks and in backup files are not erased.`,
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "%s", reason).WithHint("%s", hint)
 		}
 		switch {
-		case len(args)+len(*tags)+len(request.Actors) == 0:
-			return invalid("a call ID, --tag or --actor is required", "flowcli erase --tag customer=42 --reason TICKET-7")
+		case len(args)+len(*tags)+len(request.Actors) == 0 && request.Class == "":
+			return invalid("a call ID, --tag, --actor or --class is required", "flowcli erase --tag customer=42 --reason TICKET-7")
 		case strings.TrimSpace(request.Reason) == "":
 			return invalid("--reason is required", "the audit log stores it, so use a ticket number and no personal data")
 		case len(*tags) > 1: // filters require all tags, but a user who erases may mean any of them
 			return invalid("only one --tag is allowed", "run the command once for each tag")
 		}
 		request.Ids, request.Tag = args, strings.Join(*tags, "")
+		var err error
+		if request.Where, err = indexkey.ParseFilter(*where); err != nil {
+			return err
+		}
+		if request.Class != "" {
+			c.Notef("--class does not erase the actors' calls; to erase those too, name each actor with --actor")
+		}
 		return run(c, cmd, request, *dryRun, *yes)
 	}
 	return cmd

@@ -94,11 +94,21 @@ func setReminder(ctx *apply.Context, parent *call.Record, r *messages.Reminder) 
 	if !ok {
 		return
 	}
-	actorID, _ := json.Marshal(parent.MailboxKey) // a string always has a JSON form
-	e := &messages.Enqueue{Arguments: messages.Only(actorID), Owner: AccountOf(ctx, k), Parent: parent.Id, Delay: r.After}
-	rec := Accept(ctx, k, messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group), e, call.Size(e.Arguments))
-	rec.Reminder, rec.Scope, rec.MailboxKey = true, parent.Scope, parent.MailboxKey
-	actor.Reminder{Actor: keyed.Of(rec.Call), Method: r.Method, Seq: rec.Seq, Every: max(0, r.Every)}.Save(ctx.Tx)
+	id := messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group)
+	addReminder(ctx, k, id, actor.Reminder{Actor: keyed.Of(parent.Call), Method: r.Method, Every: max(0, r.Every)}, &messages.Enqueue{Parent: parent.Id, Delay: r.After}, 0)
+}
+
+// addReminder stores a reminder and its call. If due is in the future, it replaces the delay of e.
+func addReminder(ctx *apply.Context, k *socket.Socket, id messages.CallID, r actor.Reminder, e *messages.Enqueue, due int64) {
+	actorID, _ := json.Marshal(r.Actor.Name) // a string always has a JSON form
+	e.Arguments, e.Owner = messages.Only(actorID), AccountOf(ctx, k)
+	rec := Accept(ctx, k, id, e, call.Size(e.Arguments))
+	rec.Reminder, rec.Scope, rec.MailboxKey = true, r.Actor.Scope, r.Actor.Name
+	if due > ctx.Now {
+		rec.NotBefore = due
+	}
+	r.Seq = rec.Seq
+	r.Save(ctx.Tx)
 	admit(ctx, k, rec, e.Arguments)
 }
 

@@ -161,6 +161,7 @@ func deleteMaps(ctx *apply.Context, id keyed.ID) {
 // PurgeMaps deletes up to budget entries of a deleted actor, and sets a timer for the rest. It returns
 // the part of the budget that it has used.
 func PurgeMaps(ctx *apply.Context, t timer.Timer, budget int) int {
+	storedmap.DeleteStaged(ctx.Tx, t.Number())
 	deleted, next := storedmap.Purge(ctx.Tx, t.Number(), t.Value, budget)
 	if next == nil {
 		return max(1, deleted)

@@ -3,6 +3,7 @@
 // Store keys, where ID is a keyed.ID:
 //
 //	A/h/ ID                          Head
+//	A/g/ generation(8)               Staged
 //	A/e/ generation(8) map(1) key    an entry's value; map is an index in Head.Maps, and package mapkey encodes key
 package storedmap
 
@@ -54,7 +55,9 @@ func decode(value []byte) *Head {
 }
 
 // Save writes the head.
-func (h *Head) Save(tx kv.Tx, id keyed.ID) {
+func (h *Head) Save(tx kv.Tx, id keyed.ID) { tx.Set(id.StoreKey(heads), h.encode()) }
+
+func (h *Head) encode() []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, h.Generation), h.Undo)
 	b = binary.AppendUvarint(b, uint64(len(h.Maps)))
 	for _, m := range h.Maps {
@@ -63,7 +66,7 @@ func (h *Head) Save(tx kv.Tx, id keyed.ID) {
 	for _, r := range h.Readers {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, r.Seq), r.Offset)
 	}
-	tx.Set(id.StoreKey(heads), b)
+	return b
 }
 
 // Delete removes an actor's head, which makes its entries unreachable.

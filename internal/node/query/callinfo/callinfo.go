@@ -1,11 +1,14 @@
-package calls
+// Package callinfo converts the stored record of a call to the form that clients see.
+package callinfo
 
 import (
 	"bytes"
 	"encoding/hex"
+	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/api/blobs"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -29,10 +32,10 @@ func Info(c *messages.Call) *messages.CallInfo {
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost
-	info.Error, info.Events, info.Arguments, info.Log = c.Error, c.Events, blobs.ExportArguments(c.Arguments, id), messages.LogText(c.Log)
+	info.Error, info.Events, info.Arguments, info.Log = c.Error, c.Events, exportArguments(c.Arguments, id), messages.LogText(c.Log)
 	info.Commit, info.Node, info.Priority, info.Tags = c.Commit, c.Node, c.Priority, c.Tags
 	info.Policy, info.StepName = c.Overrides(), c.Step.GetClosure().GetName()
-	if !terminal(c.State) {
+	if !Terminal(c.State) {
 		info.Waiting, info.Cause, info.MaxRetries = c.Waiting, c.Cause, c.MaxRetries
 		info.Held, info.Stalled, info.Paused = c.Held.Word(), c.Stalled, c.Paused
 	}
@@ -82,23 +85,6 @@ func textOf(value []byte) string {
 	return string(value)
 }
 
-// EndInfo is the end of a call that was sent just now, as people see it.
-func EndInfo(answer *messages.CallResponse) *messages.CallInfo {
-	info := withoutLog(Info(answer.Call))
-	info.Position = &messages.Position{Group: uint32(messages.CallIDFrom(answer.Call.Id).Partition()), Index: answer.Index}
-	info.Duplicate = answer.Duplicate
-	return info
-}
-
-// withoutLog is a call as those are told who wait for its end. What it printed is known
-// only if it had ended before they asked, and would be there now and then.
-func withoutLog(info *messages.CallInfo) *messages.CallInfo {
-	if info != nil {
-		info.Log = ""
-	}
-	return info
-}
-
 // StateWord is the product's word for a state: "finished".
 func StateWord(s messages.CallState) string {
 	switch s {
@@ -110,15 +96,8 @@ func StateWord(s messages.CallState) string {
 	return strings.ToLower(s.String())
 }
 
-// stateOf reads a state as people write it.
-func stateOf(word string) (messages.CallState, bool) {
-	n, ok := messages.CallState_value[strings.ToUpper(word)]
-	s := messages.CallState(n)
-	return s, ok && s != messages.CallState_CALL_UNSPECIFIED
-}
-
-// terminal says whether a call in a state stays as it is for ever.
-func terminal(s messages.CallState) bool {
+// Terminal reports whether a state is final.
+func Terminal(s messages.CallState) bool {
 	switch s {
 	case messages.CallState_FINISHED, messages.CallState_FAILED, messages.CallState_CANCELLED, messages.CallState_EXPIRED:
 		return true
@@ -133,4 +112,16 @@ func IDText(b []byte) string {
 		return ""
 	}
 	return id.String()
+}
+
+// exportArguments returns arguments with the handles that clients use. It does not modify a.
+func exportArguments(a *messages.Arguments, call messages.CallID) *messages.Arguments {
+	if !slices.ContainsFunc(a.Values(), messages.HasBlobs) {
+		return a
+	}
+	a = proto.CloneOf(a)
+	for _, place := range a.Places() {
+		*place = messages.ExportBlobs(*place, call)
+	}
+	return a
 }

@@ -1,0 +1,128 @@
+package export
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/blobs"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
+	"github.com/elasticcode/flow/internal/archive/export/importer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// NewImport returns flowcli import.
+func NewImport(c *cli.CLI) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "import DIRECTORY|FILE",
+		Short: "Load actors from an export or a JSON Lines file",
+		Long: `Load actors from the directory that "flowcli export" wrote, or from a file with lines like
+{"class":"shop.Cart","actor_id":"42","state":{"n":1}}
+
+The command checks all input first, and runs no methods. It creates missing actors, skips
+identical ones, and keeps all others. It lists the kept actors, and then exits with 4.
+If it is interrupted, run it again.`,
+		Example: "flowcli import rows.jsonl\nflowcli import then --replace-until '2027-01-05 09:40' --dry-run",
+		Args:    command.AtMostOne,
+	}
+	var until instant
+	cmd.Flags().Var(&until, "replace-until", "also replace the actors that were last written before this past time, in UTC unless it has an offset")
+	dryRun := cmd.Flags().Bool("dry-run", false, "only show what would be imported")
+	yes := cmd.Flags().Bool("yes", false, "import even if data was erased after the export")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a directory or file is required").WithHint("flowcli import rows.jsonl")
+		}
+		in, err := importer.Open(args[0])
+		if err != nil {
+			return err
+		}
+		defer in.Close()
+		net, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		r := &importReport{c: c, dryRun: *dryRun, kept: []document.Object{}}
+		counts, err := in.Run(cmd.Context(), network{net, c}, importer.Options{ReplaceUntil: until.Micros, DryRun: *dryRun, Kept: r.keep,
+			Confirm: func(erased time.Time) error {
+				c.Notef("warning: data was erased at %s, after the time of this export, and importing may bring it back", erased.UTC().Format(time.RFC3339))
+				return c.Confirm(cmd, *yes || *dryRun, "Erased actors in the export will be created again.")
+			}})
+		if err != nil {
+			if n := counts.Created + counts.Replaced; n > 0 && !*dryRun {
+				c.Notef("the import stopped after writing at least %s; run the same command again to complete it", view.Counted(n, "actor"))
+			}
+			return err
+		}
+		return r.finish(counts)
+	}
+	return cmd
+}
+
+// network is the destination of an import.
+type network struct {
+	*client.Client
+	c *cli.CLI
+}
+
+func (n network) Upload(ctx context.Context, files []func() (io.ReadCloser, error)) (urls []string, release func(), err error) {
+	sources := make([]client.Source, len(files))
+	for i, open := range files {
+		sources[i].Open = open
+	}
+	n.c.Uploads, err = n.UploadAll(ctx, sources)
+	for _, b := range n.c.Uploads {
+		urls = append(urls, b.URL)
+	}
+	return urls, func() { blobs.ReleaseUploads(ctx, n.c); n.c.Uploads = nil }, err
+}
+
+// importReport prints the outcome of an import.
+type importReport struct {
+	c      *cli.CLI
+	dryRun bool
+	kept   []document.Object // only for structured output
+}
+
+func (r *importReport) keep(class, id string, result *messages.ImportResult) {
+	reason, text := "different", "it exists with other data"
+	switch result.Outcome {
+	case messages.ImportOutcome_IMPORT_BUSY:
+		reason, text = "busy", fmt.Sprintf("a method has used it for %v", importer.BusyTimeout)
+	case messages.ImportOutcome_IMPORT_NOT_UNIQUE:
+		reason, text = "not_unique", "another actor has the same "+result.Attribute
+	}
+	if r.c.Structured() {
+		r.kept = append(r.kept, document.Object{{Name: "class", Value: class}, {Name: "actor_id", Value: id}, {Name: "reason", Value: reason}, {Name: "attribute", Value: document.OrNull(result.Attribute)}})
+		return
+	}
+	if quoted := strconv.Quote(id); quoted != `"`+id+`"` {
+		id = quoted
+	}
+	fmt.Fprintf(r.c.Out, "kept %s/%s: %s\n", class, id, text)
+}
+
+func (r *importReport) finish(n importer.Counts) (err error) {
+	switch {
+	case r.c.Structured():
+		err = r.c.WriteDocument(document.Object{{Name: "created", Value: n.Created}, {Name: "replaced", Value: n.Replaced}, {Name: "identical", Value: n.Identical},
+			{Name: "kept", Value: n.Kept}, {Name: "kept_actors", Value: r.kept}, {Name: "dry_run", Value: r.dryRun}})
+	case r.dryRun:
+		_, err = fmt.Fprintf(r.c.Out, "dry run: %d created, %d replaced, %d identical, %d kept\n", n.Created, n.Replaced, n.Identical, n.Kept)
+	default:
+		_, err = fmt.Fprintf(r.c.Out, "%d created, %d replaced, %d identical, %d kept\n", n.Created, n.Replaced, n.Identical, n.Kept)
+	}
+	if err != nil || n.Kept == 0 {
+		return err
+	}
+	return messages.Errorf(messages.Conflict, "import", "", "%s could not be imported", view.Counted(n.Kept, "actor")).
+		WithHint("an existing actor is replaced only if it was last written before the time of --replace-until")
+}

@@ -1,0 +1,177 @@
+package exports
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/archive/export"
+	"github.com/elasticcode/flow/internal/node/query/selection"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/messages"
+)
+
+const opImport = "import"
+
+// Limits of a command with several actors. The partition's calls wait while it is applied.
+const (
+	commandWrites = 128
+	commandBytes  = 128 << 10
+)
+
+// Import creates or replaces a batch of actors.
+func (s *Service) Import(ctx context.Context, request *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error) {
+	response, err := s.importActors(ctx, request.Msg)
+	return rpc.Respond(response, rpc.Annotate(ctx, err, opImport, "class "+request.Msg.Class))
+}
+
+func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (*messages.ImportResponse, error) {
+	response := new(messages.ImportResponse)
+	var class *selection.Class
+	err := s.model(ctx, opImport, func(view kv.View) error {
+		if class = selection.FindClass(view, m.Class); class.Processor == nil {
+			return selection.UnknownClass(opImport, m.Class)
+		}
+		for _, e := range model.Erasures(view, 0, 1) {
+			response.LastErasure = e.Created
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	actors, err := decode(m, class)
+	if err != nil {
+		return nil, err
+	}
+	if response.Results, err = s.compare(ctx, class, m, actors); err != nil || m.DryRun {
+		return response, err
+	}
+	var changed []*messages.ActorData
+	var results []*messages.ImportResult
+	for i, r := range response.Results {
+		if r.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
+			changed, results = append(changed, actors[i]), append(results, r)
+		}
+	}
+	if err := s.bringBlobs(ctx, class.Partition(), m.Uploads, changed); err != nil {
+		return nil, err
+	}
+	return response, s.write(ctx, class, m, changed, results)
+}
+
+// latest reads partitions linearizably.
+type latest struct{ *Service }
+
+func (s latest) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	q.Group = uint32(group)
+	if q.Index, err = s.reads.Index(ctx, group, nil); err != nil {
+		return nil, err
+	}
+	return s.cluster.Query(ctx, q)
+}
+
+// compare returns the outcomes for the actors as they are now. The partition decides again when it writes one.
+func (s *Service) compare(ctx context.Context, class *selection.Class, m *messages.ImportRequest, actors []*messages.ActorData) ([]*messages.ImportResult, error) {
+	results, index := make([]*messages.ImportResult, len(actors)), make(map[string]int, len(actors))
+	var ids []string
+	var states [][]byte
+	for i, a := range actors {
+		if results[i] = (&messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_STAGED}); a.More {
+			continue
+		}
+		if ids, index[a.ActorId] = append(ids, a.ActorId), i; m.DryRun {
+			states = append(states, a.State)
+		}
+	}
+	stored := map[int]*export.Digest{} // of the actors whose state and reminders are the same
+	err := class.Read(ctx, latest{s}, ids, states, func(a *messages.ActorData, now int64) error {
+		i := index[a.ActorId]
+		if r := results[i]; r.Outcome == messages.ImportOutcome_IMPORT_STAGED { // otherwise a has further entries
+			if r.Outcome = calls.ImportOutcome(a, m.ReplaceUntil); a.Taken != "" && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
+				r.Outcome, r.Attribute = messages.ImportOutcome_IMPORT_NOT_UNIQUE, a.Taken
+			}
+			if selection.Exists(a) && export.Same(a, actors[i], now) {
+				stored[i] = new(export.Digest)
+			}
+		}
+		if digest := stored[i]; digest != nil {
+			digest.AddMaps(a.Maps)
+		}
+		return nil
+	})
+	for i, digest := range stored {
+		var imported export.Digest
+		if copy(imported[:], m.Actors[i].MapsDigest) == 0 {
+			imported.AddMaps(actors[i].Maps)
+		}
+		if known := len(m.Actors[i].MapsDigest) > 0 || actors[i].Generation == 0; known && imported == *digest {
+			results[i] = &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_IDENTICAL}
+		}
+	}
+	return results, err
+}
+
+// write proposes the actors in small commands, updates their results, and adds the counts to the audit log.
+func (s *Service) write(ctx context.Context, class *selection.Class, m *messages.ImportRequest, actors []*messages.ActorData, results []*messages.ImportResult) (err error) {
+	counts := new(messages.ImportCounts)
+	for len(actors) > 0 && err == nil {
+		n := commandSize(actors)
+		var written []*messages.ImportResult
+		written, err = s.propose(ctx, class.Partition(), &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n]})
+		for i, r := range written {
+			results[i].Outcome, results[i].Attribute, results[i].Generation = r.Outcome, r.Attribute, r.Generation
+			switch r.Outcome {
+			case messages.ImportOutcome_IMPORT_CREATED:
+				counts.Created++
+			case messages.ImportOutcome_IMPORT_REPLACED:
+				counts.Replaced++
+			}
+		}
+		actors, results = actors[n:], results[n:]
+	}
+	if counts.Created+counts.Replaced == 0 {
+		return err
+	}
+	field := "class " + class.Name
+	if m.ImportId != "" {
+		field += " (import " + m.ImportId + ")"
+	}
+	if failure := s.record(ctx, &messages.RecordEdit{Verb: opImport, Kind: class.Processor.Kind, Name: class.Processor.Id, Field: field, Imported: counts}); err == nil && failure != nil {
+		return messages.Errorf(messages.Deadline, "", "", "actors were imported, but could not be added to the audit log: %v", failure)
+	}
+	return err
+}
+
+// propose waits for the reply even if the client disconnects, so that the audit log gets its counts.
+func (s *Service) propose(ctx context.Context, group messages.GroupID, command *messages.ImportActors) ([]*messages.ImportResult, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
+	defer cancel()
+	reply, _, err := s.cluster.Propose(ctx, group, command)
+	return reply.GetImported().GetResults(), rpc.Refusal(reply, err)
+}
+
+// commandSize returns the number of actors in the next command.
+func commandSize(actors []*messages.ActorData) int {
+	const reminderWrites = 8
+	writes, size := 0, 0
+	for i, a := range actors {
+		writes, size = writes+1+reminderWrites*len(a.Reminders), size+proto.Size(a)
+		for _, m := range a.Maps {
+			writes += len(m.Entries)
+		}
+		if i > 0 && (writes > commandWrites || size > commandBytes) {
+			return i
+		}
+	}
+	return len(actors)
+}

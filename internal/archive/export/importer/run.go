@@ -1,0 +1,179 @@
+package importer
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Network is the destination of an import.
+type Network interface {
+	Import(context.Context, *messages.ImportRequest) (*messages.ImportResponse, error)
+	// Upload stores files as blobs, and returns their URLs. release deletes the uploads, also after an error.
+	Upload(ctx context.Context, files []func() (io.ReadCloser, error)) (urls []string, release func(), err error)
+}
+
+// Options configures an import.
+type Options struct {
+	ReplaceUntil int64 // in Unix microseconds; if 0, no actor is replaced
+	DryRun       bool
+	// Confirm is called before the first write if data was erased after the time of the export. It may be nil.
+	Confirm func(erased time.Time) error
+	// Kept is called for each actor that is not imported. It may be nil.
+	Kept func(class, id string, result *messages.ImportResult)
+}
+
+// Counts has the outcomes of an import.
+type Counts struct{ Created, Replaced, Identical, Kept int64 }
+
+// run holds the progress of an import.
+type run struct {
+	*Input
+	Options
+	to     Network
+	id     string
+	counts Counts
+
+	batches  map[string]*batch // by class
+	deferred map[string]*batch // the actors to try again
+
+	// These fields describe the latest actor.
+	actor *line
+	load  load
+	skip  bool // its outcome is known, so its entries are not needed
+}
+
+// Run checks all input, and then imports it. After an error, the counts have what is known to be imported.
+func (in *Input) Run(ctx context.Context, to Network, o Options) (Counts, error) {
+	r := &run{Input: in, Options: o, to: to, id: rand.Text()[:8], batches: map[string]*batch{}, deferred: map[string]*batch{}}
+	err := in.Check(ctx)
+	if err == nil {
+		err = r.checkClasses(ctx)
+	}
+	if err == nil {
+		err = r.write(ctx)
+	}
+	return r.counts, err
+}
+
+// checkClasses asks the network about the classes, their methods and the user's permissions.
+func (r *run) checkClasses(ctx context.Context) error {
+	var erased int64
+	for _, k := range r.classes {
+		response, err := r.to.Import(ctx, &messages.ImportRequest{Class: k.name, ReminderMethods: k.methods, ReplaceUntil: r.ReplaceUntil, DryRun: true})
+		if err != nil {
+			return err
+		}
+		erased = response.LastErasure
+		r.batches[k.name], r.deferred[k.name] = &batch{class: k.name}, &batch{class: k.name}
+	}
+	if r.Manifest == nil || erased == 0 || r.Confirm == nil || time.UnixMicro(erased).Before(r.Manifest.Time) {
+		return nil
+	}
+	return r.Confirm(time.UnixMicro(erased))
+}
+
+func (r *run) write(ctx context.Context) error {
+	err := r.eachLine(ctx, func(l *line) error {
+		if l.actor == nil {
+			return r.addEntry(ctx, l)
+		}
+		if err := r.endActor(ctx); err != nil {
+			return err
+		}
+		return r.startActor(ctx, l)
+	})
+	if err == nil {
+		err = r.endActor(ctx)
+	}
+	for i := 0; i < len(r.classes) && err == nil; i++ {
+		err = r.flush(ctx, r.batches[r.classes[i].name])
+	}
+	for i := 0; i < len(r.classes) && err == nil; i++ {
+		err = r.retry(ctx, r.deferred[r.classes[i].name])
+	}
+	return err
+}
+
+var errChanged = errors.New("the file has changed during the import")
+
+func (r *run) startActor(ctx context.Context, l *line) error {
+	r.actor, r.load, r.skip = l, load{}, false
+	if r.batches[l.class] == nil {
+		return r.invalid(l.number, "%v", errChanged)
+	}
+	digest, large := r.large[l.number]
+	if !large {
+		return nil
+	}
+	l.actor.MapsDigest = digest[:]
+	results, err := r.request(ctx, l.class, []*line{l}, true, nil)
+	if err == nil && (r.DryRun || !writes(results[0])) {
+		r.skip = true
+		r.count(l, results[0])
+	}
+	return err
+}
+
+func (r *run) addEntry(ctx context.Context, l *line) error {
+	if err := r.checkOwner(r.actor, l); err != nil || r.skip {
+		return err
+	}
+	a := r.actor.actor
+	if !r.load.add(l.entry) {
+		if a.MapsDigest == nil {
+			return r.invalid(l.number, "%v", errChanged)
+		}
+		staged := &line{actor: &messages.ImportedActor{ActorId: a.ActorId, Maps: a.Maps, More: true, Generation: a.Generation}}
+		results, err := r.request(ctx, l.class, []*line{staged}, false, nil)
+		if err != nil {
+			return err
+		}
+		a.Maps, a.Generation, r.load = nil, results[0].Generation, load{}
+		r.load.add(l.entry)
+	}
+	for _, m := range a.Maps {
+		if m.Map == l.mapName {
+			m.Entries = append(m.Entries, l.entry)
+			return nil
+		}
+	}
+	a.Maps = append(a.Maps, &messages.MapWrites{Map: l.mapName, Entries: []*messages.MapEntry{l.entry}})
+	return nil
+}
+
+func (r *run) endActor(ctx context.Context) error {
+	l := r.actor
+	switch {
+	case l == nil || r.skip:
+		return nil
+	case l.actor.Generation != 0: // its staged entries expire, so it cannot wait for the other actors
+		return r.retry(ctx, &batch{class: l.class, actors: []*line{l}})
+	case r.batches[l.class].add(l):
+		return r.flush(ctx, r.batches[l.class])
+	}
+	return nil
+}
+
+func (r *run) count(l *line, result *messages.ImportResult) {
+	switch result.Outcome {
+	case messages.ImportOutcome_IMPORT_CREATED:
+		r.counts.Created++
+	case messages.ImportOutcome_IMPORT_REPLACED:
+		r.counts.Replaced++
+	case messages.ImportOutcome_IMPORT_IDENTICAL:
+		r.counts.Identical++
+	default:
+		if r.counts.Kept++; r.Kept != nil {
+			r.Kept(l.class, l.id, result)
+		}
+	}
+}
+
+func writes(r *messages.ImportResult) bool {
+	return r.Outcome == messages.ImportOutcome_IMPORT_CREATED || r.Outcome == messages.ImportOutcome_IMPORT_REPLACED
+}

@@ -1,0 +1,188 @@
+package selection
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Class is a deployed actor class.
+type Class struct {
+	Processor *messages.Object
+	Name      string   // without the processor
+	Prefixes  []string // the class as the request names it, and as its sockets' names start
+	Sockets   []string // the IDs of its methods' sockets
+	Methods   []string
+}
+
+// FindClass returns a class by a name that model.FindClass accepts. If there is none, the class has no
+// processor.
+func FindClass(view kv.View, name string) *Class {
+	c := &Class{Prefixes: []string{name}}
+	if c.Processor, c.Name = model.FindClass(view, name); c.Processor == nil {
+		return c
+	}
+	for after := ""; ; {
+		sockets, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{Processor: c.Processor.Id}, after, 0)
+		for _, o := range sockets {
+			c.addSocket(o)
+		}
+		if len(sockets) < messages.MaxPageRows {
+			return c
+		}
+		after = sockets[len(sockets)-1].Id
+	}
+}
+
+func (c *Class) addSocket(o *messages.Object) {
+	own, method := messages.SplitMethod(o.GetSocket().Function)
+	if own != c.Name {
+		return
+	}
+	c.Sockets, c.Methods = append(c.Sockets, o.Id), append(c.Methods, method)
+	if prefix, _ := messages.SplitMethod(o.Name); strings.HasSuffix(prefix, "."+c.Name) && !slices.Contains(c.Prefixes, prefix) {
+		c.Prefixes = append(c.Prefixes, prefix)
+	}
+}
+
+// UnknownClass returns the error for a class that is not deployed.
+func UnknownClass(op, name string) error {
+	return messages.Errorf(messages.NotFound, op, "class "+name, "no such actor class").
+		WithHint("a class is PROCESSOR.CLASS, such as shop.Cart, and must be deployed")
+}
+
+// FullName returns the class as PROCESSOR.CLASS.
+func (c *Class) FullName() string { return c.Processor.Name + "." + c.Name }
+
+// Partition returns the partition that stores the class's actors.
+func (c *Class) Partition() messages.GroupID {
+	return messages.GroupID(c.Processor.GetProcessor().GetPartition())
+}
+
+// Visitor receives an actor, and the reader's time. If the actor has More set, the next call has further
+// entries of its maps, and nothing else.
+type Visitor func(a *messages.ActorData, now int64) error
+
+// Read visits the actors with the IDs in order, including missing ones. If states is not nil, it has a
+// state for each ID, whose unique values are checked.
+func (c *Class) Read(ctx context.Context, from Querier, ids []string, states [][]byte, visit Visitor) error {
+	for len(ids) > 0 {
+		n := min(len(ids), messages.MaxPageRows)
+		page, err := c.visitPage(ctx, from, &messages.ActorDataQuery{ActorIds: ids[:n], States: states[:min(n, len(states))]}, visit)
+		if err != nil {
+			return err
+		}
+		ids, states = ids[len(page.Actors):], states[min(len(page.Actors), len(states)):]
+	}
+	return nil
+}
+
+// Scan visits the actors that a filter selects. Without a filter, it visits all that have state or reminders.
+func (c *Class) Scan(ctx context.Context, from Querier, where *messages.ActorFilter, visit Visitor) error {
+	if where != nil {
+		return c.find(ctx, from, where, visit)
+	}
+	for q := new(messages.ActorDataQuery); ; {
+		page, err := c.visitPage(ctx, from, q, visit)
+		if err != nil || page.Last {
+			return err
+		}
+		q = &messages.ActorDataQuery{After: &page.Actors[len(page.Actors)-1].ActorId}
+	}
+}
+
+func (c *Class) find(ctx context.Context, from Querier, where *messages.ActorFilter, visit Visitor) error {
+	for token := ""; ; {
+		q := &messages.ActorsQuery{Processor: c.Processor.Id, Class: c.Name, Rows: messages.MaxPageRows, Where: where, PageToken: token}
+		response, err := from.Query(ctx, c.Partition(), &messages.QueryRequest{Query: &messages.QueryRequest_Actors{Actors: q}})
+		if errors.Is(err, messages.NotFound) { // a partition learns of a class from its first socket
+			return nil
+		} else if err != nil {
+			return err
+		}
+		var ids []string
+		for _, a := range response.Actors.Actors {
+			ids = append(ids, a.ActorId)
+		}
+		if err := c.Read(ctx, from, ids, nil, visit); err != nil {
+			return err
+		}
+		if token = response.Actors.NextPageToken; token == "" {
+			return nil
+		}
+	}
+}
+
+// visitPage visits a page, and then the remaining entries of its last actor.
+func (c *Class) visitPage(ctx context.Context, from Querier, q *messages.ActorDataQuery, visit Visitor) (first *messages.ActorDataPage, _ error) {
+	for {
+		q.Processor, q.Class = c.Processor.Id, c.Name
+		response, err := from.Query(ctx, c.Partition(), &messages.QueryRequest{Query: &messages.QueryRequest_ActorData{ActorData: q}})
+		if err != nil {
+			return nil, err
+		}
+		page := response.ActorData
+		if first == nil {
+			first = page
+		}
+		for _, a := range page.Actors {
+			if err := visit(a, page.Now); err != nil {
+				return nil, err
+			}
+		}
+		if len(page.NextEntry) == 0 {
+			return first, nil
+		}
+		q = &messages.ActorDataQuery{ActorIds: []string{page.Actors[len(page.Actors)-1].ActorId}, EntriesFrom: page.NextEntry}
+	}
+}
+
+// Exists reports whether an actor has state or reminders. It is false for further entries of maps.
+func Exists(a *messages.ActorData) bool { return len(a.State)+len(a.Reminders) > 0 }
+
+// Actor is a selected actor.
+type Actor struct {
+	*Class
+	ID      string
+	Command *messages.EraseActor // nil if the class is no longer deployed
+	Found   bool                 // it has state or calls
+
+	withoutCalls bool
+}
+
+func (c *Class) actor(id string) *Actor {
+	a := &Actor{Class: c, ID: id}
+	if c.Processor != nil {
+		a.Command = &messages.EraseActor{Processor: c.Processor.Id, Class: c.Name, ActorId: id}
+	}
+	return a
+}
+
+// Is reports whether the actor is the one with an ID in a deployed class.
+func (a *Actor) Is(c *Class, id string) bool {
+	return a.ID == id && a.Name == c.Name && a.Processor.GetId() == c.Processor.Id
+}
+
+// selectors returns what finds the actor's calls. The names also find those of a deleted processor.
+func (a *Actor) selectors() (all []*messages.EraseActor) {
+	if a.withoutCalls {
+		return nil
+	}
+	if a.Command != nil {
+		all = append(all, a.Command)
+	}
+	for _, prefix := range a.Prefixes {
+		all = append(all, &messages.EraseActor{Class: prefix, ActorId: a.ID})
+	}
+	return all
+}
+
+func (a *Actor) owns(c *messages.Erasable) bool {
+	prefix, _ := messages.SplitMethod(c.Name)
+	return c.Key == a.ID && (slices.Contains(a.Sockets, c.Socket) || slices.Contains(a.Prefixes, prefix))
+}
