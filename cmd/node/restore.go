@@ -34,7 +34,8 @@ const restoreHelp = `flow-node restore creates a node's data directory from a ba
 
 The result is a new single-node network. Other nodes join it with empty data directories.
 It starts paused because the original network may still be running the same work. Calls
-that were running when the backup was taken run again.
+that were running when the backup was taken run again. Tokens that were revoked after
+the backup are valid again.
 
 The credentials for S3 come from the AWS_* environment variables.
 
@@ -154,6 +155,7 @@ func printRestored(to io.Writer, r restore.Restored, o restore.Options) {
 	if o.At.After(r.Known) {
 		fmt.Fprintf(to, "the backup ends at %s; any changes between then and %s are missing\n", r.Known.UTC().Format(time.RFC3339), o.At.UTC().Format(time.RFC3339))
 	}
+	fmt.Fprintln(to, "tokens, users and permissions are as they were then; repeat any later revocation (see `flowcli ls tokens`)")
 	fmt.Fprintf(to, "start it with `%s --data %s` and the node's usual flags; the network is paused until you run `flowcli network resume`\n", program(), o.Dir)
 }
 
