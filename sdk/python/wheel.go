@@ -14,13 +14,13 @@ import (
 
 // installed contains the package and the compatibility modules for pyfi.
 //
-//go:embed elasticcode/*.py elasticcode/*/*.py elasticcode/py.typed pyfi/client/*.py pyfi/client/*/*.py pyfi/db/*.py
+//go:embed _elasticcode_kombu.py elasticcode/*.py elasticcode/*/*.py elasticcode/py.typed pyfi/client/*.py pyfi/client/*/*.py pyfi/db/*.py
 var installed embed.FS
 
 //go:embed pyproject.toml
 var project string
 
-var projectField = regexp.MustCompile(`(?m)^(version|description|requires-python|elasticcode) = "(.*)"$`)
+var projectField = regexp.MustCompile(`(?m)^(version|description|requires-python|elasticcode|elasticcode-url) = "(.*)"$`)
 
 // projectFields returns the package's fields from pyproject.toml.
 func projectFields() map[string]string {
@@ -73,7 +73,7 @@ func Wheel() (name string, wheel []byte, err error) {
 	info := stem + ".dist-info/"
 	for _, f := range [][2]string{
 		{"METADATA", fmt.Sprintf("Metadata-Version: 2.1\nName: elasticcode\nVersion: %s\nSummary: %s\nRequires-Python: %s\n", about["version"], about["description"], about["requires-python"]) + extras()},
-		{"entry_points.txt", "[pytest11]\nelasticcode = " + about["elasticcode"] + "\n"},
+		{"entry_points.txt", "[pytest11]\nelasticcode = " + about["elasticcode"] + "\n\n[kombu.serializers]\nelasticcode-url = " + about["elasticcode-url"] + "\n"},
 		{"WHEEL", "Wheel-Version: 1.0\nGenerator: flowcli\nRoot-Is-Purelib: true\nTag: py3-none-any\n"},
 	} {
 		if err == nil {

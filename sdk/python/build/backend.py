@@ -40,7 +40,7 @@ class Distribution:
         }
         if self.name == NAME:
             self.info["METADATA"] += _extras(project)
-            self.info["entry_points.txt"] = f"[pytest11]\n{NAME} = {fields[NAME]}\n"
+            self.info["entry_points.txt"] = f"[pytest11]\n{NAME} = {fields[NAME]}\n\n[kombu.serializers]\n{NAME}-url = {fields[NAME + '-url']}\n"
         else:
             self.info["METADATA"] += f"Requires-Dist: {NAME}=={version}\n"
 
@@ -78,11 +78,12 @@ class Distribution:
 
 
 def _sources(folders: list[str]) -> dict[str, bytes]:
-    found = sorted(f for folder in folders for f in (HERE / folder).rglob("*") if f.suffix == ".py" or f.name == "py.typed")
+    """Reads the files of folders. A name can also be a single module's file."""
+    found = sorted(f for folder in folders for f in (HERE / folder, *(HERE / folder).rglob("*")) if f.suffix == ".py" or f.name == "py.typed")
     return {f.relative_to(HERE).as_posix(): f.read_bytes() for f in found}
 
 
 # pyfi has no __init__.py of its own: repositories have packages below that name, too.
 # It ships here as well as in elasticcode-pyfi, for programs that install elasticcode alone.
-_OWN = Distribution(HERE, [NAME, "pyfi"])
+_OWN = Distribution(HERE, [NAME, "pyfi", "_elasticcode_kombu.py"])
 build_wheel, build_editable, build_sdist = _OWN.build_wheel, _OWN.build_editable, _OWN.build_sdist
