@@ -127,6 +127,13 @@ groups:
         annotations:
           summary: "Calls arrive faster than they complete."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#calls-wait
+      - alert: FlowNoWorker
+        expr: max by (processor, queue) (flow_unserved_calls) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node runs the calls of processor {{ $labels.processor }}{{ with $labels.queue }} in queue {{ . }}{{ end }}. Run flowcli doctor."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#calls-wait
       - alert: FlowProcessorBacklog
         expr: max by (processor) (flow_processor_oldest_runnable_seconds) > 600
         for: 5m

@@ -31,6 +31,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="FlowAllNodesDown"}', value: 1}
           - {labels: '{alertname="FlowNodeDown"}', value: 2}
+  - name: a queue has no node for over five minutes, and a processor scales from zero
+    interval: 1m
+    input_series:
+      - {series: 'flow_unserved_calls{processor="shop", queue="mail"}', values: 3x10}
+      - {series: 'flow_unserved_calls{processor="batch"}', values: stale stale 1 1 1 1 stale}
+      - {series: 'up{job="flow", instance="a"}', values: 1x10}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: FlowNoWorker, exp_alerts: []}
+      - eval_time: 8m
+        alertname: FlowNoWorker
+        exp_alerts:
+          - exp_labels: {severity: critical, processor: shop, queue: mail}
+            exp_annotations:
+              summary: No node runs the calls of processor shop in queue mail. Run flowcli doctor.
+              runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#calls-wait
   - name: retries keep failing, and a blob is lost
     interval: 1m
     input_series:

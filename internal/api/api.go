@@ -170,6 +170,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	calls.Traced, runs = config.Traced, calls
 	dead = letters.New(calls, cluster, reader, sockets, guard)
 	tasks := tasks.New(calls, cluster, reader, sockets, running)
+	tasks.Guard = guard
 	handler := &tasksHandler{
 		tasks, calls,
 		dead,

@@ -63,6 +63,7 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		&controller.DiskReclaimer{Boundary: n.boundary, Store: n.store, Log: n.log},
 		&controller.MemoryReleaser{Store: n.store, OwnsProcess: n.config.OwnsProcess},
 		&controller.RefusalWatcher{Self: n.self, Config: n.config, Model: n.model, Gossip: n.gossip, Fail: n.fail},
+		&controller.SocketExpirer{Model: n.model, Replicas: n.replicas, Router: n.router, Now: n.boundary.Now, Log: n.log},
 		&controller.QueueExpirer{Model: n.model, Replicas: n.replicas, Router: n.router, Now: n.boundary.Now, Log: n.log},
 		n.newCodeSweeper(),
 		&controller.Packer{Model: n.model, Router: n.router, Blobs: n.blobs, Secrets: n.secrets, CodeStore: n.codeStore,

@@ -75,7 +75,7 @@ var stages = []stage{
 	{name: "typing", suite: check, about: "mypy and pyright on correct and wrong uses of the Python package", after: []string{"python-env"}, programs: []string{"node"},
 		each: `echo typing_tests/test_checkers.py`, script: unittest(fullPython)},
 	{name: "celery", suite: check, about: "Celery applications", after: []string{"binaries", "basic-env"},
-		each: `echo celery_tests/test_celery.py test_projects.Celery test_reproduce.Frameworks.test_celery`, script: unittest(basicPython)},
+		each: `echo celery_tests/test_celery.py celery_tests/test_new_tasks.py test_projects.Celery test_reproduce.Frameworks.test_celery`, script: unittest(basicPython)},
 	{name: "celery-redis", suite: check, about: "the same Celery tasks on Flow and on Redis", after: []string{"binaries", "basic-env", "programs-env"},
 		each: `echo celery_tests/test_redis.py`, script: `PATH+=:$ROOT/bin/env/programs/bin; ` + unittest(basicPython)},
 	{name: "frameworks", suite: check, about: "Django, FastAPI and examples/shop", after: []string{"binaries", "python-env", "programs-env"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -24,6 +26,7 @@ const (
 	causeNoSlot           = "no_slot"
 	causeHostGone         = "host_gone"
 	causeProcessorDeleted = "processor_deleted"
+	causeExpected         = "expected"
 )
 
 // Explain says what a call waits for: what its partition knows, and where that
@@ -60,6 +63,7 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 		s.explainStuck(bounded, id, why)
 		s.explainLimit(bounded, why)
 		s.Blobs.Explain(bounded, id, why)
+		s.explainLosses(bounded, id, index, why)
 	}
 	return rpc.Respond(why, err)
 }
@@ -68,6 +72,10 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 // knows. seen are the objects that whoever asks may see; nil: all.
 func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explanation) {
 	switch why.Cause {
+	case "socket_paused", "no_worker":
+		if explainExpected(view, why) || why.Cause != "no_worker" {
+			return
+		}
 	case CauseEnded:
 		for _, p := range why.Sinks {
 			if sink, ok := model.Get(view, messages.Kind_KIND_SINK, p.Sink); ok {
@@ -78,7 +86,7 @@ func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explan
 			target.ExplainMisfit(view, why)
 		}
 		return
-	case "no_worker", causeNoCPU, "building", "starting", "turn", model.Stopped, model.Paused:
+	case causeNoCPU, "building", "starting", "turn", model.Stopped, model.Paused:
 	default:
 		return
 	}
@@ -107,6 +115,28 @@ func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explan
 	case why.Cause == "building":
 		why.Text = progress(view, processor, why.Text)
 	}
+}
+
+// explainLosses adds to the explanation of an unfinished call that it keeps losing its node.
+func (s *Service) explainLosses(ctx context.Context, id messages.CallID, index uint64, why *messages.Explanation) {
+	if why.Cause == CauseEnded {
+		return
+	}
+	info, err := s.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, &messages.Position{Group: uint32(id.Partition()), Index: index})
+	if err == nil && info.Lost >= calls.SuspiciousLosses {
+		why.Text += fmt.Sprintf("; the call has lost its node %d times (limit %d), and may be what kills it", info.Lost, messages.MaxLost)
+	}
+}
+
+// explainExpected reports whether a call waits for the code of its socket, and then explains that.
+func explainExpected(view kv.View, why *messages.Explanation) bool {
+	socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
+	if !model.IsExpected(view, socket) {
+		return false
+	}
+	why.Cause, why.Until = causeExpected, model.ExpectedUntil(view, socket)
+	why.Text = fmt.Sprintf("waiting for a version that declares socket %s; the call becomes a dead letter at %s", socket.Name, time.UnixMicro(why.Until).UTC().Format(time.RFC3339))
+	return true
 }
 
 // maxHolders bounds the processors that are named as holding CPUs.

@@ -143,7 +143,7 @@ func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCall
 		query.Socket = messages.WorkflowSocket
 	} else if m.Name != "" {
 		// Partitions go by the name. Nodes of an earlier release ignore it, and list this socket.
-		switch to, err := s.sockets.Find(ctx, op, m.Name); {
+		switch to, err := s.sockets.FindForReading(ctx, op, m.Name); {
 		case err == nil:
 			query.Socket = to.ID
 		case errors.Is(err, messages.NotFound):
@@ -152,7 +152,7 @@ func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCall
 			return nil, err
 		}
 	} else if m.Socket != "" {
-		to, err := s.sockets.Find(ctx, op, m.Socket)
+		to, err := s.sockets.FindForReading(ctx, op, m.Socket)
 		if err != nil {
 			return nil, err
 		}

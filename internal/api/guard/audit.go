@@ -22,7 +22,7 @@ const skipsAudit = "/" + messagesconnect.TasksName + "/"
 
 // withRequester records the sender in the request's context, for the audit log.
 func (g *Guard) withRequester(ctx context.Context, request connect.AnyRequest) context.Context {
-	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsDeadLetters(procedure) && procedure != messagesconnect.TasksEraseProcedure {
+	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsDeadLetters(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
 		return ctx
 	}
 	by := &messages.By{Address: hostOf(request.Peer().Addr)}
@@ -62,6 +62,8 @@ func Sign(ctx context.Context, change proto.Message) {
 	case *messages.Delete:
 		m.By = by
 	case *messages.ApplyChanges:
+		m.By = by
+	case *messages.ExpectSocket:
 		m.By = by
 	case *messages.Rollback:
 		m.By = by

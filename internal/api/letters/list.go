@@ -85,7 +85,7 @@ func (s *Service) deadParts(ctx context.Context, op string, m *messages.ListDead
 	}
 	if m.Socket != "" {
 		query.Socket, query.Name = m.Socket, m.Socket // letters outlive their socket
-		to, err := s.sockets.Find(ctx, op, m.Socket)
+		to, err := s.sockets.FindForReading(ctx, op, m.Socket)
 		switch {
 		case err == nil:
 			query.Socket = to.ID

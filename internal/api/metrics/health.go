@@ -73,11 +73,12 @@ func (s *Service) GetHealth(ctx context.Context, request *connect.Request[messag
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	all, warnings, err := s.health(bounded, op, m.Sockets)
+	all, warnings, unserved, err := s.health(bounded, op, m.Sockets)
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "")
 	}
-	report := &messages.HealthReport{Sockets: all, Warnings: warnings[:min(rows, len(warnings))], TotalWarnings: int32(len(warnings))}
+	report := &messages.HealthReport{Sockets: all, Warnings: warnings[:min(rows, len(warnings))], TotalWarnings: int32(len(warnings)),
+		Unserved: unserved[:min(rows, len(unserved))]}
 	for _, h := range all {
 		switch h.State {
 		case messages.HealthFailing:
@@ -96,10 +97,10 @@ func (s *Service) GetHealth(ctx context.Context, request *connect.Request[messag
 	return connect.NewResponse(report), nil
 }
 
-func (s *Service) health(ctx context.Context, op string, names []string) (all []*messages.SocketHealth, warnings []*messages.SocketWarning, err error) {
+func (s *Service) health(ctx context.Context, op string, names []string) (all []*messages.SocketHealth, warnings []*messages.SocketWarning, unserved []*messages.UnservedQueue, err error) {
 	sc, err := s.scopeOf(ctx, op, names)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	r, activity := s.newReader(), map[string]*messages.SocketActivity{}
 	since := metric.Floor(now(), metric.Minute) - (healthMinutes-1)*metric.Minute
@@ -112,10 +113,10 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 		return err
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	err = s.reads.View(ctx, func(view kv.View, _ uint64) error {
-		paused, sockets := pausedProcessors(view), sc.sockets
+		paused, sockets, queues := pausedProcessors(view), sc.sockets, unservedQueues{}
 		if sc.all {
 			sockets = activeOrPaused(view, activity, paused)
 		}
@@ -126,13 +127,20 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 			if why == "" && socket.GetSocket().CallsPaused {
 				why = "the socket is paused"
 			}
+			if why == "" && model.IsExpected(view, socket) {
+				why = "no version declares the socket yet"
+			}
+			if why == "" {
+				queues.add(view, socket, a)
+			}
 			h.State, h.Reason = judge(a, why)
 			all, warnings = append(all, h), append(warnings, warningsOf(socket, a)...)
 		}
+		unserved = queues.report(view, now())
 		return nil
 	})
 	slices.SortFunc(warnings, compareWarnings)
-	return all, warnings, err
+	return all, warnings, unserved, err
 }
 
 // pausedProcessors returns the IDs of the processors that have been told not to run calls, each

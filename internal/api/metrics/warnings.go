@@ -22,7 +22,7 @@ const (
 )
 
 // warningOrder lists the kinds of warnings in the order of a report.
-var warningOrder = []string{messages.WarningBlocked, messages.WarningRetrying, messages.WarningStalled, messages.WarningPaused}
+var warningOrder = []string{messages.WarningNodeLoss, messages.WarningBlocked, messages.WarningRetrying, messages.WarningStalled, messages.WarningPaused, messages.WarningExpected}
 
 func compareWarnings(a, b *messages.SocketWarning) int {
 	return cmp.Or(slices.Index(warningOrder, a.Kind)-slices.Index(warningOrder, b.Kind), cmp.Compare(a.Socket, b.Socket))
@@ -48,6 +48,14 @@ func warningsOf(socket *messages.Object, a *messages.SocketActivity) (all []*mes
 	}
 	if socket.GetSocket().GetCallsPaused() && a.Queued > 0 {
 		add(messages.WarningPaused, "paused with %s", rpc.Count(a.Queued, "queued call"))
+	}
+	if socket.GetSocket().GetExpected() && a.Queued > 0 {
+		add(messages.WarningExpected, "%s waiting for a version that declares this socket", rpc.Count(a.Queued, "call"))
+	}
+	if a.Losses > 0 {
+		id := messages.CallIDFrom(a.LostCall).String()
+		add(messages.WarningNodeLoss, "call %s has lost its node %d times, and may be what kills it", id, a.Losses)
+		all[len(all)-1].Call = id
 	}
 	return all
 }

@@ -33,12 +33,18 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 	pools := sets(command, model.UsesPoolLimits)
 	rollouts := adds(command, model.UsesRollouts)
 	external := sets(command, model.UsesExternal)
-	if !external && !rollouts && !pools && !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
+	waits := adds(command, func(p *messages.Processor) bool { return p.GetWaitForCode() != 0 })
+	if !waits && !external && !rollouts && !pools && !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
 		if external {
 			if refusal := model.KnowsExternal(view, "change", "the configuration"); refusal != nil {
+				return refusal
+			}
+		}
+		if waits {
+			if refusal := model.KnowsWaitForCode(view, "add processor", ""); refusal != nil {
 				return refusal
 			}
 		}

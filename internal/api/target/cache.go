@@ -5,6 +5,7 @@ package target
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -99,6 +100,20 @@ func (s *Cache) FindLatest(ctx context.Context, op, name string) (found *Socket,
 	return found, rpc.Annotate(ctx, err, op, "socket "+name)
 }
 
+// FindForReading is like Find, but also finds an expected socket by its name.
+func (s *Cache) FindForReading(ctx context.Context, op, name string) (*Socket, error) {
+	to, err := s.Find(ctx, op, name)
+	if errors.Is(err, messages.NotFound) {
+		_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // on failure, the first error stands
+			if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, name); ok {
+				to, err = Read(view, o.Id), nil
+			}
+			return nil
+		})
+	}
+	return to, err
+}
+
 // current gives what is known of a socket now, and the channel that tells its age.
 func (s *Cache) current(name string) (changed <-chan struct{}, known *Socket) {
 	s.mu.Lock()
@@ -150,10 +165,15 @@ func Read(view kv.View, name string) *Socket {
 
 func targetOf(view kv.View, name string, functionOf func(socket *messages.Object) function) *Socket {
 	object, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
-	if !ok {
+	expected := model.IsExpected(view, object)
+	if !ok || expected && name != object.Id { // only ExpectSocket reveals the ID
 		return nil
 	}
-	return &Socket{ID: object.Id, Name: object.Name, Partition: messages.GroupID(object.GetSocket().GetPartition()), level: model.FeatureLevel(view), function: functionOf(object)}
+	t := &Socket{ID: object.Id, Name: object.Name, Partition: messages.GroupID(object.GetSocket().GetPartition()), level: model.FeatureLevel(view), function: functionOf(object)}
+	if expected { // the caller's code may have another signature
+		t.function = function{unchecked: true, edition: t.edition, options: t.options}
+	}
+	return t
 }
 
 func readFunction(view kv.View, socket *messages.Object) (f function) {

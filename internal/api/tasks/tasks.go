@@ -25,6 +25,7 @@ type Service struct {
 	Calls       *calls.Service
 	Expressions Expressions // nil if workflows cannot have expressions
 	Evaluator   Evaluator
+	Guard       ExpectGuard
 
 	cluster backend.Cluster
 	reads   *backend.Reader

@@ -32,10 +32,13 @@ type QueueExpirer struct {
 // Run removes queues that have been unused for as long as they are to
 // stay, where the meta group is led. It asks without force: one that is used
 // again meanwhile stays.
-func (e *QueueExpirer) Run(ctx context.Context) {
+func (e *QueueExpirer) Run(ctx context.Context) { runExpiry(ctx, e.Model, e.expireNext) }
+
+// runExpiry calls expireNext after each change of the model, and after the time that it returns.
+func runExpiry(ctx context.Context, m *replica.Model, expireNext func(context.Context) time.Duration) {
 	for ctx.Err() == nil {
-		changed := e.Model.Changed()
-		pause := time.NewTimer(e.expireNext(ctx))
+		changed := m.Changed()
+		pause := time.NewTimer(expireNext(ctx))
 		select {
 		case <-changed:
 		case <-pause.C:

@@ -3,8 +3,11 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/messages"
 )
 
 // demandFigures exports the backlogs of the partitions that this node leads, and the demand if it
@@ -12,7 +15,7 @@ import (
 type demandFigures struct {
 	node *ServerParts
 
-	calls, oldest, slots, demand, capacity figure
+	calls, oldest, unserved, slots, demand, capacity figure
 }
 
 func newDemandFigures(n *ServerParts) *demandFigures {
@@ -20,6 +23,7 @@ func newDemandFigures(n *ServerParts) *demandFigures {
 		node:     n,
 		calls:    gaugeOf("flow_processor_calls", "Calls of a processor that are running, or runnable (waiting only for a slot). Reported by the partition's leader.", "processor", "state"),
 		oldest:   gaugeOf("flow_processor_oldest_runnable_seconds", "Longest wait of a runnable call that is next in its socket. Reported by the partition's leader.", "processor"),
+		unserved: gaugeOf("flow_unserved_calls", "Runnable calls for which no external node is ready. Reported by the meta group's leader.", "processor", "queue"),
 		slots:    gaugeOf("flow_processor_slots", "Slots that a processor wants, and slots that are placed for it. Reported by the meta group's leader.", "processor", "kind"),
 		demand:   gaugeOf("flow_scheduler_demand", "Resources that a scheduler's processors need. Reported by the meta group's leader, and absent while the value is unknown.", "scheduler", "resource"),
 		capacity: gaugeOf("flow_scheduler_capacity", "Resources that a scheduler's nodes offer. Reported by the meta group's leader.", "scheduler", "resource"),
@@ -27,7 +31,7 @@ func newDemandFigures(n *ServerParts) *demandFigures {
 }
 
 func (f *demandFigures) Describe(to chan<- *prometheus.Desc) {
-	for _, one := range []figure{f.calls, f.oldest, f.slots, f.demand, f.capacity} {
+	for _, one := range []figure{f.calls, f.oldest, f.unserved, f.slots, f.demand, f.capacity} {
 		to <- one.desc
 	}
 }
@@ -60,6 +64,7 @@ func (f *demandFigures) ofController(to scrape) {
 	for _, p := range report.GetProcessors() {
 		to.put(f.slots, float64(p.Wanted), p.Processor, "wanted")
 		to.put(f.slots, float64(p.Placed), p.Processor, "placed")
+		f.ofUnserved(to, p)
 	}
 	for _, s := range report.GetSchedulers() {
 		for resource, amount := range s.Capacity {
@@ -68,5 +73,25 @@ func (f *demandFigures) ofController(to scrape) {
 				to.put(f.demand, s.Demand[resource], s.Scheduler, resource)
 			}
 		}
+	}
+}
+
+// ofUnserved exports the calls of an external processor that have no node, by Celery queue if it has any.
+func (f *demandFigures) ofUnserved(to scrape, p *messages.ProcessorDemand) {
+	for _, q := range p.Queues {
+		if q.NoNode && q.Runnable > 0 {
+			to.put(f.unserved, float64(q.Runnable), p.Processor, q.Queue)
+		}
+	}
+	if len(p.Queues) > 0 || p.Runnable == 0 {
+		return
+	}
+	vacant, _ := replica.Read(f.node.Model, func(view kv.View) bool { // a replica that cannot be read reports nothing
+		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, p.Processor)
+		_, vacant := model.VacancyOf(view, o, "")
+		return vacant
+	})
+	if vacant {
+		to.put(f.unserved, float64(p.Runnable), p.Processor, "")
 	}
 }

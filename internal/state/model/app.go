@@ -215,7 +215,7 @@ func (c *change) pruneSockets(op string, processor *messages.Object, functions [
 	names := functionNames(functions)
 	gone := slices.DeleteFunc(referring(c, reference{processor.Kind, processor.Id}, messages.Kind_KIND_SOCKET), func(o *messages.Object) bool {
 		_, served := slices.BinarySearch(names, o.GetSocket().Function)
-		return o.Status == Deleting || slices.Contains(how.retired, o.GetSocket().Function) || served && (before[o.Name] == nil || now[o.Name] != nil)
+		return o.Status == Deleting || IsExpected(c, o) || slices.Contains(how.retired, o.GetSocket().Function) || served && (before[o.Name] == nil || now[o.Name] != nil)
 	})
 	if len(gone) > 0 && !processor.GetProcessor().Prune {
 		return messages.Errorf(messages.Conflict, op, processor.Name, "the new code has no tasks for these existing sockets: %s", listed(namesOf(gone))).
@@ -244,8 +244,12 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 	proto.Merge(spec, declared.Socket)
 	object := &messages.Object{Name: declared.Name, Kind: messages.Kind_KIND_SOCKET, Owner: processor.Owner, Spec: &messages.Object_Socket{Socket: spec}}
 	there := named(c, object.Kind, object.Name)
+	if IsExpected(c, there) && there.GetSocket().Processor == processor.Id {
+		c.adoptExpected(there, spec.Function)
+		before = nil
+	}
 	switch {
-	case there == nil:
+	case there == nil || IsExpected(c, there): // create displaces another processor's expected socket
 		queue, refusal := c.appQueue(processor)
 		if refusal != nil {
 			return refusal

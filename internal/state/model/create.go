@@ -33,7 +33,8 @@ func (c *change) create(m *messages.Create) *messages.Error {
 		c.reply.Object = known
 		return nil
 	}
-	if refusal := checkFree(c, op, o); refusal != nil {
+	displaced := c.displacedBy(o)
+	if refusal := checkFree(c, op, o); refusal != nil && displaced == nil {
 		return refusal
 	}
 	fresh := &messages.Object{Id: o.Id, Name: o.Name, Kind: o.Kind, Owner: o.Owner, Spec: clone(o).Spec,
@@ -57,6 +58,10 @@ func (c *change) create(m *messages.Create) *messages.Error {
 			return c.createManaged(op, fresh, m)
 		}
 		return c.createProcessor(op, fresh, m.Functions)
+	}
+	if displaced != nil {
+		c.abandon(displaced, takenByOther)
+		defer c.leaveQueue(displaced.GetSocket().Queue) // the new socket may use the same queue
 	}
 	c.save(fresh)
 	c.configure(fresh)

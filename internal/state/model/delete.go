@@ -95,6 +95,7 @@ func (c *change) deleteSocket(o *messages.Object, force bool) {
 		return
 	}
 	c.deletePlugs(c.plugsOf(o))
+	c.stopExpecting(o)
 	o.Status, o.GetSocket().Deleting = Deleting, true
 	c.save(o)
 	c.unbind(o.GetSocket().Queue, o.Id)

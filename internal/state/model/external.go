@@ -141,4 +141,6 @@ func (c *change) deleteExternal(o *messages.Object) {
 	for _, digest := range keysBelow(c, partKey(o.Id, "")) {
 		c.Delete(partKey(o.Id, digest))
 	}
+	c.dropRecord(path(expectations, o.Id))
+	c.dropDepartures(o.Id)
 }

@@ -37,6 +37,8 @@ import (
 //	m/manifests/ id / version      the manifest of such a version
 //	m/parts/ id / digest           settings or Celery schedules that an external node declares
 //	m/routing/ id                  the nodes that run each Celery queue of an external processor
+//	m/expected/ id                 a processor's expected sockets, and the names that it has abandoned
+//	m/departed/ id / id            the last external node of a processor that had some queues, as an object
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear
 //	m/ix/d/ id / state(3) name     the id of a deployment of a processor
 //	m/ix/p/ id                     how many slots of a processor are placed: a number(8)
@@ -114,6 +116,12 @@ const (
 
 // buildProblems exists from LevelStoredCode on.
 const buildProblems = "m/builds/"
+
+// These keys exist from LevelExpectedSockets on.
+const (
+	expectations = "m/expected/"
+	departures   = "m/departed/"
+)
 
 // kindOf is the kind that a word stands for.
 func kindOf(word string) messages.Kind {

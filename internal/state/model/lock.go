@@ -18,7 +18,7 @@ import (
 const lockField = "processor.lock"
 
 // allowedWhenLocked are the fields that operators need during an incident.
-var allowedWhenLocked = []string{lockField, "requested_status", "enabled", concurrencyField, autoField, "socket.schedule_paused", callsPausedField}
+var allowedWhenLocked = []string{lockField, "requested_status", "enabled", concurrencyField, autoField, waitForCodeField, "socket.schedule_paused", callsPausedField}
 
 // CheckUnlocked returns an error if a processor is locked. The processor can be nil.
 func CheckUnlocked(op, subject string, processor *messages.Object) *messages.Error {

@@ -143,6 +143,10 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.rollback(m) }, true
 	case *messages.PruneIndexes:
 		return func() *messages.Error { return c.pruneIndexes(m) }, true
+	case *messages.ExpectSocket:
+		return func() *messages.Error { return c.expectSocket(m) }, true
+	case *messages.AbandonSockets:
+		return func() *messages.Error { c.abandonSockets(m); return nil }, true
 	case *messages.DecideCanary:
 		return func() *messages.Error { return c.decideCanary(m) }, true
 	case *messages.StoreCommit:

@@ -202,6 +202,7 @@ func (c *change) nodeDown(m *messages.NodeDown) *messages.Error {
 	node.Status, node.Message = Down, m.Reason
 	node.GetNode().DownSince = c.now
 	c.save(node)
+	c.recordDeparture(node)
 	if agent := load(c, messages.Kind_KIND_AGENT, agentID(node.Id)); agent != nil {
 		agent.Status, agent.Message = Down, m.Reason
 		c.save(agent)

@@ -38,7 +38,7 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	if refusal := checkDelay(op, o.Name, p.Retries, p.Retrydelay); refusal != nil {
 		return refusal
 	}
-	if refusal := c.checkReserved(op, o); refusal != nil {
+	if refusal := cmp.Or(c.checkWaitForCode(op, o), c.checkReserved(op, o)); refusal != nil {
 		return refusal
 	}
 	if refusal := c.checkLostAfter(op, o); refusal != nil {

@@ -9,7 +9,7 @@ import (
 // names.
 func (c *change) checkNewSocket(op string, o *messages.Object) *messages.Error {
 	s := o.GetSocket()
-	s.Deleting = false
+	s.Deleting, s.Expected = false, s.Expected && !knowsExpected(c)
 	processor, refusal := c.living(op, o.Name, messages.Kind_KIND_PROCESSOR, s.Processor)
 	if refusal != nil {
 		return refusal
@@ -139,7 +139,7 @@ func socketConfiguration(view kv.View, w func() *wires, o *messages.Object, q *m
 	if bounded := q.MaxLength > 0 || q.MaxLengthBytes > 0; bounded && q.Partition != s.Partition {
 		m.Queue, m.QueuePartition = s.Queue, q.Partition
 	}
-	m.Paused = s.CallsPaused && FeatureLevel(view) >= messages.LevelSocketPause
+	m.Paused = s.CallsPaused && FeatureLevel(view) >= messages.LevelSocketPause || IsExpected(view, o)
 	configureMailbox(view, s, m)
 	m.Schedule, m.Sinks = scheduleOf(view, o), sinksOf(view, o.Name)
 	if refers(view, reference{o.Kind, o.Id}, messages.Kind_KIND_PLUG) {

@@ -108,6 +108,7 @@ func (c *change) takeOver(s *versionSet, v *messages.StoredVersion) *messages.Er
 	s.Applied = s.composition(v)
 	nodes := s.readyNodes(v.Code.Commit)
 	c.auditNodes(s.processor, "version", nodes[len(nodes)-1])
+	c.forgetAbandoned(s.processor.Id)
 	p := s.processor.GetProcessor()
 	p.RolledBack = p.RolledBack && s.index(v.Code.Commit) <= s.index(s.Requested)
 	// A version that was rolled back, by a command or by the platform, is not one to return to.

@@ -258,6 +258,11 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 				return refusal
 			}
 		}
+		if slices.Contains(m.Fields, waitForCodeField) {
+			if refusal := cmp.Or(KnowsWaitForCode(c, op, o.Name), c.checkWaitForCode(op, o)); refusal != nil {
+				return refusal
+			}
+		}
 		forces := slices.Contains(m.Fields, "processor.force_min")
 		if forces {
 			if refusal := KnowsForcedMin(c, op, o.Name); refusal != nil {

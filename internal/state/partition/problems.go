@@ -2,6 +2,7 @@ package partition
 
 import (
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -46,6 +47,9 @@ func addRetries(view kv.View, k *socket.Socket, a *messages.SocketActivity, now 
 	examined, waits := 0, false
 	for seq, failed := range k.RetryingCalls(view) {
 		rec := call.At(view, call.Place{Seq: seq})
+		if rec.Lost >= calls.SuspiciousLosses && rec.Lost > a.Losses {
+			a.LostCall, a.Losses = rec.Id, rec.Lost
+		}
 		if rec.State == messages.CallState_QUEUED && !rec.Answered() {
 			waits = true
 			if next := behind(view, k, rec); next != nil {

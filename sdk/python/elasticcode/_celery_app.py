@@ -105,7 +105,7 @@ def _check_settings(app: Any, prefix: str) -> None:
         if app.conf.broker_transport and "+" in str(app.conf.broker_url).partition("://")[0]:
             raise Refused("Celery ignores broker_transport, because the scheme of broker_url contains a +; remove the broker_url setting")
         source = "the environment variable CELERY_BROKER_URL" if os.environ.get("CELERY_BROKER_URL") else "broker_url (CELERY_BROKER_URL in Django)"
-        raise Refused(f'the Celery application is not configured to send its tasks to Flow; import elasticcode.celery, and set {source} to "{SCHEME}://"')
+        raise Refused(f'the Celery application is not configured to send its tasks to Flow; set {source} to "{SCHEME}://"')
     configured = _messages.prefix_of(app.conf.broker_transport_options)
     if configured and not prefix:
         raise Refused(f"the Celery settings have a prefix, but the processor has none; run: flowcli spawn -n PROCESSOR --prefix {configured.rstrip('.')}")

@@ -17,7 +17,7 @@ from ._calls import _children, _dispatch, _tables, _transactions
 from ._results import _answers
 from ._results._declared import Declared
 from ._results._events import Event, outgoing
-from ._transport import _client, _editions, _encoding
+from ._transport import _client, _editions, _encoding, _expected
 from ._values import _time
 from ._values._introspection import has_annotations
 from .errors import FlowError, Refused
@@ -108,6 +108,7 @@ class Socket(Sockets, Generic[P, R]):
 
     _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
     _declared: Declared | None = None
+    _code: _expected.Code | None = None  # set for a task, whose calls can wait for its deployment
     _connection: Any = None  # from options(transaction=…)
 
     @overload
@@ -131,6 +132,8 @@ class Socket(Sockets, Generic[P, R]):
         self._policy: dict[str, Any] = {}  # under the names that a step uses
         if not isinstance(function, str):
             self._declare(function)
+            if hasattr(function, "__task__"):
+                self._code = _expected.Code(self.name, "python", durable=hasattr(function, "__durable__"), module=function.__module__)
 
     def _declare(self, function: Callable[..., Any], *, method: bool = False, is_task: bool = False) -> None:
         if has_annotations(function) or hasattr(function, "__wrapped__"):
@@ -165,7 +168,11 @@ class Socket(Sockets, Generic[P, R]):
         """
         if self._connection is not None:
             return self._typed(_transactions.insert(self._connection, self._row(a, k)))
-        return self._typed(_dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, a, k)))
+        token = _expected.current.set(self._code)
+        try:
+            return self._typed(_dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, a, k)))
+        finally:
+            _expected.current.reset(token)
 
     async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Like `enqueue()`, without blocking the event loop. Concurrent calls share requests, and the time that a call
@@ -173,7 +180,11 @@ class Socket(Sockets, Generic[P, R]):
         """
         if self._connection is not None:
             return self._typed(await _transactions.ainsert(self._connection, self._row(a, k)))
-        return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout))
+        token = _expected.current.set(self._code)
+        try:
+            return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout))
+        finally:
+            _expected.current.reset(token)
 
     def submit(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Adds a call to a buffer in this process, and returns immediately. Buffered calls are sent in batches.

@@ -68,6 +68,9 @@ var socketColumns = standard(
 	reference("Queue", messages.Kind_KIND_QUEUE, func(o *messages.Object) string { return o.GetSocket().GetQueue() }),
 	TextColumn("Task", func(o *messages.Object) string { return o.GetSocket().GetFunction() }),
 	TextColumn("Status", func(o *messages.Object) string {
+		if o.GetSocket().GetExpected() {
+			return "expected"
+		}
 		if o.GetSocket().GetCallsPaused() && !o.GetSocket().Deleting {
 			return "paused"
 		}

@@ -32,7 +32,8 @@ also failing if its latest call failed. A socket has a backlog if a call has wai
 worker for over a minute.
 
 The status also names sockets whose attempts keep failing, whose calls wait behind a retry, or
-that are paused with queued calls. It names stalled calls, and failing sinks and sources.
+that are paused with queued calls. It names stalled calls, calls that wait for their code or
+keep losing their node, queues without a node, and failing sinks and sources.
 
 A number is shown as unknown if you lack permission to read it, or if the network cannot
 provide it. The exit code is 5 if one of the network's Raft groups is unavailable, and

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -13,11 +14,12 @@ import (
 // maxSockets limits the sockets that each check lists.
 const maxSockets = 20
 
-// Work describes the sockets, sinks and sources that need attention. All its findings are warnings.
+// Work describes the sockets, sinks and sources that need attention.
 type Work struct {
 	Health    *messages.HealthReport // nil if unknown
 	Unhealthy []Finding              // sockets that are failing or have a backlog
 	Warnings  []Finding
+	Failures  []Finding
 }
 
 // examineWork checks the sockets, sinks and sources. It omits what the user may not read.
@@ -26,6 +28,13 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 	for _, h := range w.Health.GetSockets() {
 		if state, ok := map[string]string{messages.HealthFailing: "failed", messages.HealthBacklog: "queued"}[h.State]; ok {
 			w.Unhealthy = append(w.Unhealthy, Finding{"socket " + h.Socket, Warn, h.Reason, "flowcli ls calls --socket " + h.Socket + " --state " + state})
+		}
+	}
+	for _, q := range w.Health.GetUnserved() {
+		if f := examineUnserved(q); f.State == Fail {
+			w.Failures = append(w.Failures, f)
+		} else {
+			w.Warnings = append(w.Warnings, f)
 		}
 	}
 	for _, warning := range w.Health.GetWarnings() {
@@ -53,6 +62,20 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 	return w
 }
 
+// examineUnserved reports calls that have no node. A clean stop is only a warning, because an
+// autoscaler may be about to start a node.
+func examineUnserved(q *messages.UnservedQueue) Finding {
+	f := Finding{"processor " + q.Processor, Warn, "", "start a node with flow-node worker, or see flowcli explain processor " + q.Processor}
+	f.Details = fmt.Sprintf("no node for %dm, with %s queued", q.Wait/time.Minute.Microseconds(), view.Counted(q.Queued, "call"))
+	if q.Queue != "" {
+		f.Details = "queue " + q.Queue + " has had " + f.Details
+	}
+	if q.LostNode != "" {
+		f.State, f.Details = Fail, f.Details+"; its last node, "+q.LostNode+", was lost"
+	}
+	return f
+}
+
 // examineDemand reports the processors whose calls are held up by a limit that users can raise or avoid.
 func examineDemand(report *messages.DemandReport) (findings []Finding) {
 	for _, d := range report.GetProcessors() {
@@ -76,8 +99,13 @@ func examineDemand(report *messages.DemandReport) (findings []Finding) {
 }
 
 func fixOf(w *messages.SocketWarning) string {
-	if w.Kind == messages.WarningPaused {
+	switch w.Kind {
+	case messages.WarningPaused:
 		return "flowcli socket resume " + w.Socket
+	case messages.WarningExpected:
+		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
+	case messages.WarningNodeLoss:
+		return "flowcli call cancel " + w.Call
 	}
 	return "fix the cause, then run: flowcli retry -s " + w.Socket + " --state queued"
 }

@@ -38,3 +38,14 @@ func TestDemandNamesTheLimitThatIsReached(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALostNodeFailsTheCheckOfUnservedCalls(t *testing.T) {
+	q := &messages.UnservedQueue{Processor: "shop", Queue: "mail", Queued: 3, Wait: 90_000_000}
+	if f := examineUnserved(q); f.State != Warn || f.What != "processor shop" || f.Details != "queue mail has had no node for 1m, with 3 calls queued" {
+		t.Errorf("after a clean stop: %+v", f)
+	}
+	q.LostNode = "w1"
+	if f := examineUnserved(q); f.State != Fail || !strings.Contains(f.Details, "w1, was lost") {
+		t.Errorf("after a loss: %+v", f)
+	}
+}

@@ -32,7 +32,7 @@ how it ended.
 
 The output names one of these causes:
 awaiting, blocked, build_failed, building, deadlock, debounce, delayed, disk_full,
-ended, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, no_cpu,
+ended, expected, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, no_cpu,
 no_leader, no_resource, no_slot, no_worker, ordered, paused, processor_deleted, quota,
 rate_limited, retry, running, socket_paused, stalled, starting, stopped, suspended or turn.`,
 		Example: `flowcli explain call 0193a1b2-c3d4-7001-8f00-0123456789ab

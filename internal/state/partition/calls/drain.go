@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
@@ -13,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
 )
 
 // Drain cancels up to budget of a socket's calls, starting at a position, and sets a timer to
@@ -20,12 +22,23 @@ import (
 func Drain(ctx *apply.Context, k *socket.Socket, from uint64, budget int) int {
 	places := OpenCalls(ctx, k, from, budget)
 	for _, p := range places {
-		endCancelled(ctx, k, withdraw(ctx, k, p, false), storedtext.SocketDeleted.At(ctx.Partition.Level))
+		if rec := withdraw(ctx, k, p, false); k.Config.Abandoned != "" {
+			endAbandoned(ctx, k, rec)
+		} else {
+			endCancelled(ctx, k, rec, storedtext.SocketDeleted.At(ctx.Partition.Level))
+		}
 	}
 	if len(places) == budget {
 		ctx.SetTimer(timer.DrainFrom(ctx.Now, k.Number, places[len(places)-1].Seq+1))
 	}
 	return max(1, len(places))
+}
+
+// endAbandoned turns a call into a dead letter, because the code of its socket never arrived.
+func endAbandoned(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	rec.Note(ctx.Now, call.Expired, k.Config.Abandoned)
+	rec.Error = &messages.Failure{Type: messages.FailureNoSocket, Message: k.Config.Abandoned}
+	Terminate(ctx, k, rec, messages.CallState_EXPIRED, plugs.Ending{})
 }
 
 // OpenCalls returns up to limit open calls of a socket, in order.

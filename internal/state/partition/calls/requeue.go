@@ -129,6 +129,7 @@ func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 		quarantine(ctx, k, rec, note)
 		return
 	}
+	trackLoss(ctx, k, rec)
 	ctx.RecordRetry(k, rec.Call)
 	if inProcess && rec.Lost >= messages.LostBeforeAlone {
 		rec.Note(ctx.Now, call.Lost, note)

@@ -29,6 +29,24 @@ func trackFailure(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	}
 }
 
+// SuspiciousLosses is the number of lost nodes from which a call is reported as their possible cause.
+const SuspiciousLosses = 2
+
+// trackLoss records for a socket's health that a call keeps losing its node.
+func trackLoss(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	if rec.Lost >= SuspiciousLosses && ctx.Partition.Level >= messages.LevelRepair && !ctx.IsDraft(rec.Call) {
+		k.AddRetrying(ctx.Tx, rec.Seq, ctx.Now)
+	}
+}
+
+// ForgetCrashes resets the crashes and losses of a durable call, which can continue for months.
+func ForgetCrashes(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	if rec.Lost >= SuspiciousLosses && ctx.Partition.Level >= messages.LevelRepair {
+		k.RemoveRetrying(ctx.Tx, rec.Seq)
+	}
+	rec.Crashes, rec.Lost = 0, 0
+}
+
 // trackEnd records for a socket's health that a call has ended.
 func trackEnd(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	if k.Retrying > 0 {

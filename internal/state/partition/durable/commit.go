@@ -135,7 +135,7 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	}
 	setStalled(ctx, k, rec, "")
 	if !plant.On(plant.CrashesAccumulate) {
-		rec.Crashes, rec.Lost = 0, 0
+		calls.ForgetCrashes(ctx, k, rec)
 	}
 	t := plannedTurn(ctx.Tx, h)
 	t.Deadline, t.More, t.Line = max(c.Deadline, 0), c.More, call.Cut(c.Line, maxText)

@@ -101,7 +101,7 @@ func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.He
 		setStalled(ctx, k, rec, reason)
 		rec.Note(ctx.Now, call.Stalled, reason)
 	}
-	rec.Crashes, rec.Lost = 0, 0
+	calls.ForgetCrashes(ctx, k, rec)
 	calls.Suspend(ctx, k, rec)
 	settle(ctx, k, rec, h)
 }

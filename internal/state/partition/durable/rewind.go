@@ -150,7 +150,8 @@ func endTrial(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal
 	setStalled(ctx, k, rec, "")
 	setDeadline(ctx, h, 0)
 	setWaits(ctx, h, nil)
-	h.Next, h.AwaitedChildren, rec.Crashes, rec.Lost = journal.Plan{}, nil, 0, 0
+	h.Next, h.AwaitedChildren = journal.Plan{}, nil
+	calls.ForgetCrashes(ctx, k, rec)
 	h.Rewind.Open = uint32(len(h.Children(ctx.Tx, h.Rewind.Request, math.MaxInt)))
 	if h.Rewind.Stopping = h.Rewind.Open; h.RewindWaits() {
 		ctx.Later(func() { cancelCut(ctx, h.Seq, 0) })

@@ -18,10 +18,10 @@ from .._background._group import Group
 from .._background._loop import as_flow_error
 from .._background._outbox import Lane, fields_of, size_of, trace_of
 from .._durable import _scope
-from .._transport import _client, _keywords, _policy
+from .._transport import _client, _expected, _keywords, _policy
 from .._transport._client import Here, Network, Request
 from .._transport._encoding import UPLOADS
-from ..errors import FlowError, Full, Unreachable
+from ..errors import FlowError, Full, NotFound, Unreachable
 from ..result import Result
 from . import _children
 
@@ -121,8 +121,16 @@ def _enqueue(network: Network, request: Mapping[str, Any], data: str | None, par
     for lane, group, index in mux.unsent(threading.get_ident()):
         if not mux.wait_accepted(group, index, deadline - time.monotonic()):
             raise _held_back(lane, key, timeout)
-    response = _send(request, key, data, lambda fields: Request(network, "Tasks/Submit", fields, deadline=deadline, limit=timeout, parent=parent, trace=trace_of(request)))
+    try:
+        response = _send(request, key, data, lambda fields: Request(network, "Tasks/Submit", fields, deadline=deadline, limit=timeout, parent=parent, trace=trace_of(request)))
+    except NotFound as error:
+        return _enqueue_expected(network, {**request, "key": key}, data, parent, timeout, error)
     return Result(response["id"], network=network)
+
+
+def _enqueue_expected(network: Network, request: Mapping[str, Any], data: str | None, parent: str, timeout: float, missing: NotFound) -> Result[Any]:
+    """Resends a call whose socket is missing, if it can wait for its code. Otherwise it raises missing."""
+    return _enqueue(network, {**request, "socket": _expected.socket_id(request.get("socket"), network, missing, timeout)}, data, parent, timeout)
 
 
 def _send(request: Mapping[str, Any], key: str, data: str | None, build: Callable[[dict[str, Any]], Request]) -> dict[str, Any]:
@@ -157,6 +165,8 @@ async def aenqueue(request: dict[str, Any], data: str | None, timeout: float) ->
         accepted.cancel()
         mux.unlisten(group, 0, accepted)
         error = mux.finish(group)
+    if isinstance(error, NotFound) and _expected.applies(request.get("socket")):
+        return await asyncio.to_thread(_enqueue_expected, _client.current(), request, data, group.parent, timeout, error)
     if error is not None:
         raise error
     return Result._of(group, 0)
@@ -174,7 +184,9 @@ def begin_enqueue(request: dict[str, Any], data: str | None, timeout: float) -> 
                 mux.wait_accepted(group, 0, min(left, _client.POLL_TIMEOUT))
         finally:
             error = mux.finish(group)
-        if error is not None:
+        if isinstance(error, NotFound):
+            _enqueue_expected(_client.current(), request, data, group.parent, min(timeout, _client.RETRY_TIMEOUT), error)
+        elif error is not None:
             raise error
 
     return wait

@@ -12,10 +12,11 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, timezone
 from typing import Any, Callable
 
+from celery import _state
 from kombu.utils import json
 
 from .._calls import _dispatch
-from .._transport import _client
+from .._transport import _client, _expected
 from .._values import _time
 from ..errors import NotFound, Refused
 
@@ -81,7 +82,7 @@ new_key = _Published().key
 def send(prefix: str, message: Mapping[str, Any], key: str, priority: int | None = None, tags: list[str] | None = None) -> None:
     """Sends a message to the queue in its routing key, and returns once it is durable."""
     request = _request(prefix, message, key, priority, tags)
-    with _explained(message):
+    with _sending(prefix, message):
         _dispatch.enqueue(request, json.dumps([message]), _timeout())
 
 
@@ -90,7 +91,7 @@ def begin_send(prefix: str, message: Mapping[str, Any], key: str, attempts: floa
     wait = _dispatch.begin_enqueue(_request(prefix, message, key), json.dumps([message]), attempts * _timeout())
 
     def explained_wait() -> None:
-        with _explained(message):
+        with _sending(prefix, message):
             wait()
 
     return explained_wait
@@ -117,16 +118,21 @@ def _timeout() -> float:
 
 
 @contextlib.contextmanager
-def _explained(message: Mapping[str, Any]) -> Iterator[None]:
-    """Converts the errors of sending a message."""
+def _sending(prefix: str, message: Mapping[str, Any]) -> Iterator[None]:
+    """Lets a registered task wait for its code, and converts the errors of sending its message."""
+    task, queue = message["headers"]["task"], message["properties"]["delivery_info"]["routing_key"]
+    # app.tasks would finalize the other apps of this process.
+    is_registered = any(task in app._tasks for app in _state._get_active_apps())
+    token = _expected.current.set(_expected.Code(prefix + socket_name(prefix, queue, task), "celery", prefix + queue) if is_registered else None)
     try:
         yield
     except NotFound as error:
-        task, queue = message["headers"]["task"], message["properties"]["delivery_info"]["routing_key"]
         raise NotFound(f"task {task} is not deployed for queue {queue}; deploy it with `flowcli spawn --celery APP -Q {queue}` ({error})") from None
     except Refused as error:
         if not (is_repeated() and error._kind == "CONFLICT"):  # an earlier attempt sent it, with another ETA or argument
             raise
+    finally:
+        _expected.current.reset(token)
 
 
 def message_of(call: Mapping[str, Any]) -> dict[str, Any]:

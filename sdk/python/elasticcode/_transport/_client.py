@@ -296,7 +296,7 @@ class Request:
             return answer
         if 300 <= status < 400:
             return self._redirect(status, response.headers.get("location", ""))
-        if status in (404, 501) and self.method == "Tasks/GetEdition" and not (isinstance(answer, dict) and answer.get("code") == "not_found"):
+        if status in (404, 501) and self.method in ("Tasks/GetEdition", "Tasks/ExpectSocket") and not (isinstance(answer, dict) and answer.get("code") == "not_found"):
             raise Unsupported(f"the node at {url} does not support the API method {self.method}")
         if status in (404, 501) and self.method in ("Tasks/Send", "Tasks/Wait"):
             self.network._legacy_until = time.monotonic() + _LEGACY_TIMEOUT

@@ -17,7 +17,7 @@ from weakref import WeakKeyDictionary
 
 from .._values import _edition
 from ..errors import Denied, FlowError, NotFound, Unreachable
-from . import _client
+from . import _client, _expected
 
 _LIFETIME = 60.0  # seconds for which an answer is cached
 _MAX_CACHED = 10_000  # sockets of one network
@@ -123,7 +123,10 @@ def _ask(socket: str, network: _client.Network, patience: float) -> _Answer:
 def _read(socket: str, network: _client.Network, send: Callable[[str, dict[str, Any]], dict[str, Any]]) -> _Answer:
     known = _cache.setdefault(network, {})
     try:
-        response = send("Tasks/GetEdition", {"socket": socket})
+        try:
+            response = send("Tasks/GetEdition", {"socket": socket})
+        except NotFound as error:
+            response = send("Tasks/GetEdition", {"socket": _expected.socket_id(socket, network, error, _BRIEF_WAIT)})
         answer = _Answer(int(response.get("projectEdition") or response.get("edition", 1)), response.get("tables", {}))
     except _client.Unsupported:
         answer = _FIRST
