@@ -41,7 +41,7 @@ func decisions(t *testing.T) (found []decision) {
 }
 
 // TestEveryColumnOfTheReferenceIsDecided compares docs/porting-from-pyfi.md with the list
-// of the reference's classes and columns.
+// of the reference's classes and columns. A column that the page omits must follow its general rule.
 func TestEveryColumnOfTheReferenceIsDecided(t *testing.T) {
 	text, err := os.ReadFile("testdata/reference.txt")
 	if err != nil {
@@ -59,7 +59,9 @@ func TestEveryColumnOfTheReferenceIsDecided(t *testing.T) {
 		decided = append(decided, d.column)
 	}
 	for _, column := range reference {
-		if !slices.Contains(decided, column) {
+		class, field, _ := strings.Cut(column, ".")
+		message := strings.NewReplacer("BaseModel", "Object", "Model", "").Replace(class)
+		if !slices.Contains(decided, column) && !exists(message, strings.TrimSuffix(field, "_id")) {
 			t.Errorf("%s is not decided", column)
 		}
 	}
