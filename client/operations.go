@@ -92,9 +92,9 @@ func (c *Client) FinishUpgrade(ctx context.Context) (*messages.ObjectResponse, e
 	})
 }
 
-// Export streams the selected actors and calls to receive. The export is complete only if the error is
+// ExportData streams the selected actors and calls to receive. The export is complete only if the error is
 // nil. Errors: Invalid, NotFound, Denied, Unavailable.
-func (c *Client) Export(ctx context.Context, request *messages.ExportDataRequest, receive func(*messages.ExportPiece) error) error {
+func (c *Client) ExportData(ctx context.Context, request *messages.ExportDataRequest, receive func(*messages.ExportPiece) error) error {
 	var broken error // an export cannot be retried once receive has a part of it
 	_, err := do(ctx, c, func(ctx context.Context, at *lane) (none struct{}, _ error) {
 		stream, err := at.whole.Export(ctx, connect.NewRequest(request))

@@ -119,7 +119,7 @@ func (r recovery) write(id, state string) int64 {
 func (r recovery) export() (own string) {
 	r.persist(func() error {
 		own = ""
-		return r.Export(r.ctx, &messages.ExportDataRequest{Class: r.class}, func(piece *messages.ExportPiece) error {
+		return r.ExportData(r.ctx, &messages.ExportDataRequest{Class: r.class}, func(piece *messages.ExportPiece) error {
 			for line := range strings.Lines(string(piece.Actors)) {
 				if strings.Contains(line, r.prefix) {
 					own += line

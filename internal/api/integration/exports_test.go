@@ -90,7 +90,7 @@ type exported struct {
 func (s exporting) export(m *messages.ExportDataRequest) exported {
 	s.T.Helper()
 	e := exported{files: fstest.MapFS{}}
-	s.must(s.Export(s.Within(), m, func(p *messages.ExportPiece) error {
+	s.must(s.ExportData(s.Within(), m, func(p *messages.ExportPiece) error {
 		e.lines, e.summary = e.lines+string(p.Actors), p.Summary
 		for _, c := range p.Calls {
 			e.calls = append(e.calls, c.Call)

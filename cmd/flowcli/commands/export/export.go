@@ -95,7 +95,7 @@ func exportLive(ctx context.Context, c *cli.CLI, request *messages.ExportDataReq
 			return err
 		}
 	}
-	return net.Export(ctx, request, receive)
+	return net.ExportData(ctx, request, receive)
 }
 
 func report(c *cli.CLI, to string, s *messages.ExportSummary) (err error) {
