@@ -55,6 +55,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	topology.IdleFleet,
 	topology.TunnelLoads,
 	python.ExternalLoads,
+	python.QueueLoads,
 	storage.Waiting,
 	apps.AtRest,
 	storage.Finished,

@@ -54,7 +54,7 @@ func parse(args []string) (harness.Options, error) {
 	f.IntVar(&o.Sleepers, "suspended", 0, "number of suspended durable calls for 'at rest' to compare with the -buffered calls, e.g. 1000000")
 	f.IntVar(&o.Steps, "steps", 500, "number of steps in each durable function for 'steps and items'")
 	f.IntVar(&o.Replayed, "replayed", 10_000, "number of calls in the durable function for 'replay'")
-	f.IntVar(&o.Celery, "celery", 10_000, "number of tasks in each load of 'celery' and 'Celery costs', a multiple of 100")
+	f.IntVar(&o.Celery, "celery", 10_000, "number of tasks in each load of 'celery', 'Celery costs' and 'own queues', a multiple of 100")
 	f.IntVar(&o.Members, "members", 100_000, "members of the watched map, and named schedules")
 	f.IntVar(&o.Fleet, "fleet", 47, "number of nodes besides the three servers in 'fleet'")
 	f.DurationVar(&o.Overload, "overload", time.Minute, "duration of the overload, at three times the node's capacity")

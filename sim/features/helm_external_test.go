@@ -29,3 +29,13 @@ func TestHelmChartRunsTheUsersImage(t *testing.T) {
 		return out, err == nil && strings.Contains(out, `"1.4.0~`)
 	})
 }
+
+func TestHelmPoolScalesByItsQueues(t *testing.T) {
+	t.Parallel()
+	r := render(t, "pools.mail.maxReplicas=3,pools.mail.external.image=shop:1,pools.mail.external.processor=shop,pools.mail.external.args={--celery,shop},pools.mail.external.queues={mail,sms}")
+	command := strings.Join(r.all("Deployment")[1].Spec.Template.Spec.Containers[0].Command, " ")
+	address := r.all("ScaledObject")[0].Spec.Triggers[0].Metadata["url"]
+	if command != "flow-node worker --queues=mail,sms --celery shop" || !strings.HasSuffix(address, "?processor=shop&queue=mail%2Csms&resource=cpu") {
+		t.Errorf("the pods run %q, and KEDA polls %s", command, address)
+	}
+}

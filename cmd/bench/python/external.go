@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -69,12 +70,21 @@ func startExternal(ctx context.Context, w *harness.Network, o harness.Options, p
 	defer cancel()
 	if err := chaos.Until(starting, "the external node to serve", func() bool {
 		found, _ := w.Clients[0].Get(starting, messages.Kind_KIND_PROCESSOR, processor) // an error is retried
-		return found.GetObject().GetStatus() == "running"
+		return found.GetObject().GetStatus() == "running" && isReady(starting, port)
 	}); err != nil {
 		stop()
 		return 0, nil, err
 	}
 	return c.Process.Pid, stop, nil
+}
+
+func isReady(ctx context.Context, port int) bool {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprint("http://127.0.0.1:", port, "/readyz"), nil)
+	if err != nil {
+		return false
+	}
+	response, err := http.DefaultClient.Do(request)
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }
 
 // externalStart measures the CPU time from the start of one Celery worker to its first result.

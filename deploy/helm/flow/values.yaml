@@ -71,6 +71,7 @@ service:
 #     external:
 #       image: registry.example.com/shop:1.4.0  # it needs flow-node in its PATH
 #       args: [--celery, shop]                  # of flow-node worker
+#       queues: [mail]                          # its -Q; KEDA then counts only these queues
 #       processor: shop                         # default: the pool's name
 #       runAsUser: 1000                         # default: 10001
 #       envFrom: [{secretRef: {name: shop}}]

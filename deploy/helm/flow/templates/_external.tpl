@@ -2,7 +2,9 @@
 {{- define "flow.externalContainer" -}}
 image: {{ quote .external.image }}
 imagePullPolicy: {{ .root.Values.image.pullPolicy }}
-command: {{ concat (list "flow-node" "worker") (.external.args | default list) | toJson }}
+{{- $command := list "flow-node" "worker" }}
+{{- with .external.queues }}{{ $command = append $command (printf "--queues=%s" (join "," .)) }}{{ end }}
+command: {{ concat $command (.external.args | default list) | toJson }}
 securityContext:
   allowPrivilegeEscalation: false
   capabilities: {drop: [ALL]}

@@ -29,7 +29,7 @@ spec:
       metricType: AverageValue
       authenticationRef: {name: {{ $.Release.Name }}}
       metadata:
-        url: "{{ $.Values.joinURL | default (printf "https://%s:7460" (include "flow.apiHost" $)) | trimSuffix "/" }}/flow.v1/demand/{{ with $pool.external }}default?processor={{ .processor | default $name }}&{{ else }}{{ $name }}?{{ end }}resource={{ $resource }}"
+        url: "{{ $.Values.joinURL | default (printf "https://%s:7460" (include "flow.apiHost" $)) | trimSuffix "/" }}/flow.v1/demand/{{ with $pool.external }}default?processor={{ .processor | default $name }}&{{ with .queues }}queue={{ join "," . | urlquery }}&{{ end }}{{ else }}{{ $name }}?{{ end }}resource={{ $resource }}"
         valueLocation: {{ quote $resource }}
         targetValue: {{ int64 $capacity | quote }}
         authMode: bearer

@@ -10,6 +10,8 @@ if "SHOP_REDIS" in os.environ:
     app.conf.update(broker_url=os.environ["SHOP_REDIS"], result_backend=os.environ["SHOP_REDIS"])
 else:
     app.conf.update(broker_transport="elasticcode.celery:Transport", result_backend="elasticcode.celery:Backend")
+if "SHOP_QUEUES" in os.environ:  # odd numbers use a second queue
+    app.conf.task_routes = [lambda name, args, *_, **__: {"queue": "mail"} if name == "shop.double" and args and args[0] % 2 else None]
 
 
 @app.task
