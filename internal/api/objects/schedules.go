@@ -141,6 +141,10 @@ func scheduleInfo(state *messages.ScheduleState, ticks int) *messages.ScheduleIn
 	if !s.GetOn() {
 		return info
 	}
+	if s.Suspended {
+		info.Reason = "no ready node has --beat"
+		return info
+	}
 	info.State = "on"
 	at := min(max(state.Since, state.Last), time.Now().UnixMicro()) // later ones were taken by a clock that was ahead
 	for range ticks {

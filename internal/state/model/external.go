@@ -90,6 +90,9 @@ func (c *change) checkExternalUpdate(op string, old, fresh *messages.Object, fie
 		if after.App == "" {
 			after.App = messages.AppPython // no version has arrived
 		}
+		if after.App == messages.AppCelery && hasNodeQueues(c) && !slices.Contains(fields, "processor.app_options") {
+			after.AppOptions = optionsOfNodes(storedVersions(c, old.Id))
+		}
 	}
 	return nil
 }

@@ -43,6 +43,17 @@ func selectedQueues(options []string) (queues []string) {
 	return queues
 }
 
+// optionsOfNodes returns the options with which a deployment from git replaces all of a processor's nodes.
+func optionsOfNodes(s *messages.StoredVersions) (options []string) {
+	if s.Schedules != "" && !s.BeatSuspended {
+		options = append(options, "beat=true")
+	}
+	if len(s.Named) > 0 {
+		options = append(options, "queues="+strings.Join(s.Queues, ","))
+	}
+	return options
+}
+
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // storeParts splits the manifest of some code, and stores its settings and schedules by their digests.

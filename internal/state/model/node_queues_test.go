@@ -315,6 +315,38 @@ func TestSchedulesFollowTheNodesWithBeat(t *testing.T) {
 	w.wantAudit("version:v1-plain schedules:v1-five schedules:v1-six version:v2-plain schedules:v2-seven")
 }
 
+func TestMoveToGitKeepsTheFlagsOfTheNodes(t *testing.T) {
+	for want, nodes := range map[string][]celeryNode{"": {{}}, "beat=true": {{}, {tick: 5}}, "beat=true queues=celery,mail": {{tick: 5}, {queues: "mail"}}} {
+		w := withNodeQueues(t)
+		for i, node := range nodes {
+			w.startCelery(fmt.Sprint("v1-", i), node)
+		}
+		w.set("shop", &messages.Processor{Gitrepo: "https://example.com/shop", ResolvedCommit: strings.Repeat("a", 40)}, externalField, "processor.gitrepo", "processor.resolved_commit")
+		if got := strings.Join(w.processor("shop").GetProcessor().AppOptions, " "); got != want {
+			t.Errorf("the options are %q, want %q", got, want)
+		}
+	}
+}
+
+func TestPinnedOnlyNodeStaysSoWhenTheLevelRises(t *testing.T) {
+	w := withExternal(t)
+	old, current := celeryNode{queues: "celery,mail", tick: 5}, celeryNode{queues: "celery"}
+	w.startCelery("v1-a", old)
+	w.startCelery("v2-a", current)
+	w.stopNodes("v1-a")
+	old.pinnedOnly = true
+	w.startCelery("v1-pinned", old)
+	w.do(supporting("a", 2, messages.LevelNodeQueues))
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelNodeQueues})
+	w.do(loaded("v1-pinned", old.manifest(w)))
+	w.do(loaded("v2-a", current.manifest(w)))
+	w.wantVersions(2)
+	w.wantRoutes("celery=v2-a mail=")
+	if c := w.shopConfiguration(); !slices.Contains(c.Routing.Queues[0].Versions, old.code("v1").Version) || w.told("beat.tick").Schedule.GetOn() {
+		t.Errorf("the routing is %v, and the schedule is %v", c.Routing, w.told("beat.tick").Schedule)
+	}
+}
+
 func TestVersionsKeepTheirNamesWhenTheLevelRises(t *testing.T) {
 	w := withExternal(t)
 	both := celeryNode{queues: "celery,mail", tick: 5}

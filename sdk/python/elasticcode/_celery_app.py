@@ -75,7 +75,7 @@ def load(manifest: Manifest) -> None:
         manifest.socket(_messages.STORE, _STORE_METHOD, expire=math.ceil(1000 * (app.backend.expires or 0)))
     if manifest.options.get("beat") == "true":
         _add_beat(app, manifest)
-    for warning in _warnings(app, [] if selected else queues):
+    for warning in _warnings(app, [] if selected else queues, external=getattr(manifest, "external", False)):
         manifest.warn(warning)
     _in_worker(manifest, lambda: _announce(manifest, executor))
 
@@ -205,7 +205,7 @@ def _add_beat(app: Any, manifest: Manifest) -> None:
         manifest.socket(_messages.socket_name(manifest.prefix, "beat", name), _BEAT_FUNCTION, **_beat.socket_fields(app, name, entry))
 
 
-def _warnings(app: Any, default_queues: list[str]) -> Iterator[str]:
+def _warnings(app: Any, default_queues: list[str], *, external: bool) -> Iterator[str]:
     """Yields what the application uses and a processor does not support. default_queues is empty with -Q."""
     for setting, alternative in _IGNORED.items():
         if app.conf.get(setting):
@@ -218,7 +218,10 @@ def _warnings(app: Any, default_queues: list[str]) -> Iterator[str]:
         if queue.exchange and queue.exchange.type == "fanout":
             yield f"broadcast queue {queue.alias or name} is not supported; send the task to each queue separately"
     for queue in sorted({_queue_of(app, task) for task in app.tasks.values()} - {"", *default_queues}) if default_queues else ():
-        yield f"some tasks are routed to queue {queue}, but this processor does not read that queue; list all queues with -Q, or spawn another processor with -Q {queue}"
+        if external:
+            yield f"some tasks are routed to queue {queue}, which is not in task_queues; they need a node with -Q {queue}"
+        else:
+            yield f"some tasks are routed to queue {queue}, but this processor does not read that queue; list all queues with -Q, or spawn another processor with -Q {queue}"
 
 
 def _queue_of(app: Any, task: Any) -> str:

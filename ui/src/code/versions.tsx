@@ -9,7 +9,7 @@ import { confirmAction } from "../common/confirmation";
 import { Text } from "../common/text";
 import { Time } from "../common/time";
 import { setQuery, useRoute } from "../router";
-import { repositoryCommit, shortCommit } from "./commit";
+import { isVersion, repositoryCommit, shortCommit } from "./commit";
 import { Compare } from "./commit-diff";
 import { maxCalls, useOutcomes } from "./outcomes";
 
@@ -30,7 +30,7 @@ export function Versions({ processor, sockets, runningCommit, next }: { processo
   const branch = useOnce("Objects/ListCommits", { processor }, { version: next });
   const outcomes = useOutcomes(sockets);
   const changes = useLive("Access/ListAudit", { kind: "KIND_PROCESSOR", name: processor, rows: 1000 }, 5000).data?.changes ?? [];
-  const rollouts = changes.filter((r) => r.commit).map((r) => ({ ...r, commit: repositoryCommit(r.commit) })).filter((r, i, all) => r.commit !== all[i + 1]?.commit);
+  const rollouts = changes.filter((r) => r.commit && !isVersion(r.commit)).map((r) => ({ ...r, commit: repositoryCommit(r.commit) })).filter((r, i, all) => r.commit !== all[i + 1]?.commit);
   const commits = new Map<string, Commit>(branch.data?.commits?.map((commit) => [commit.hash ?? "", commit]));
   for (const hash of [next, runningCommit, ...rollouts.map((r) => r.commit)]) if (hash && !commits.has(hash)) commits.set(hash, {});
   const [from, to] = [query.get("from") ?? runningCommit, query.get("to") ?? ""];
