@@ -124,7 +124,7 @@ func (s *Service) explainLosses(ctx context.Context, id messages.CallID, index u
 	}
 	info, err := s.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, &messages.Position{Group: uint32(id.Partition()), Index: index})
 	if err == nil && info.Lost >= calls.SuspiciousLosses {
-		why.Text += fmt.Sprintf("; the call has lost its node %d times (limit %d), and may be what kills it", info.Lost, messages.MaxLost)
+		why.Text += fmt.Sprintf("; the call has lost its node %d times, and may be the cause", info.Lost)
 	}
 }
 

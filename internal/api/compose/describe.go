@@ -39,7 +39,7 @@ func Describe(view kv.View) *Document {
 					declared[name] = true
 				}
 			case messages.Kind_KIND_SOCKET:
-				o.declared = declared[o.Name]
+				o.declared = declared[o.Name] || model.IsExpected(view, stored)
 				queues[o.Name] = o.Values["queue"]
 			case messages.Kind_KIND_PLUG:
 				if o.Values["queue"] == queues[o.Values["to"]] {

@@ -54,7 +54,7 @@ func warningsOf(socket *messages.Object, a *messages.SocketActivity) (all []*mes
 	}
 	if a.Losses > 0 {
 		id := messages.CallIDFrom(a.LostCall).String()
-		add(messages.WarningNodeLoss, "call %s has lost its node %d times, and may be what kills it", id, a.Losses)
+		add(messages.WarningNodeLoss, "call %s has lost its node %d times, and may be the cause", id, a.Losses)
 		all[len(all)-1].Call = id
 	}
 	return all

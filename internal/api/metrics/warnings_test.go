@@ -16,6 +16,7 @@ func TestWarningsStartAtTheirThresholds(t *testing.T) {
 		{&messages.SocketActivity{Retrying: 1, FailedAttempts: 3}, "3 attempts in a row have failed, and 1 call will be retried"},
 		{&messages.SocketActivity{Retrying: 1, BlockedWait: blockedWait}, "a call has waited for 5m behind a retry"},
 		{&messages.SocketActivity{Stalled: 2}, "2 stalled calls cannot continue"},
+		{&messages.SocketActivity{Losses: 2, LostCall: messages.CallID{1}.Bytes()}, "call " + messages.CallID{1}.String() + " has lost its node 2 times, and may be the cause"},
 	} {
 		got := ""
 		for _, w := range warningsOf(&messages.Object{}, test.activity) {

@@ -22,6 +22,9 @@ func (c *change) recordDeparture(node *messages.Object) {
 	if processor == nil || processor.Status == Deleting || !hasLoaded(e) || e.PinnedOnly || !knowsExpected(c) {
 		return
 	}
+	if state, _ := readVersions(c, processor).countNodes(c).state(e.Version); state == messages.VersionHeld || state == messages.VersionRejected {
+		return
+	}
 	record := &messages.Object{Id: derive(e.Processor, strings.Join(e.AppOptions, " "), strings.Join(e.GetDeclaration().GetQueues(), " ")), Name: node.Name, Message: node.Message,
 		Spec: &messages.Object_Node{Node: &messages.Node{DownSince: c.now, External: e}}}
 	c.Set(path(departures, e.Processor, record.Id), encode(record))

@@ -152,9 +152,22 @@ func (c *change) createExpected(processor *messages.Object, m *messages.ExpectSo
 	}
 	o.GetSocket().Expected = true
 	c.save(o)
+	c.updateMissing(processor)
 	c.configure(o)
 	c.reply.Object = o
 	return nil
+}
+
+// updateMissing notifies a processor's partition of the functions that its versions lack. A takeover
+// resumes an expected socket before the partition has the new version, and the old one must not get its calls.
+func (c *change) updateMissing(processor *messages.Object) {
+	if hasVersions(c, processor.Id) {
+		s := readVersions(c, processor).countNodes(c)
+		s.Missing = missingFunctions(c, processor.Id)
+		c.saveVersions(s)
+		c.saveRouting(s)
+		c.configureProcessor(processor)
+	}
 }
 
 // adoptExpected lets an expected socket run the function that a version declares for it. The caller's
@@ -202,6 +215,7 @@ func (c *change) abandonSockets(m *messages.AbandonSockets) {
 		c.editExpectations(processor.Id, func(e *messages.StoredExpectations) {
 			e.Abandoned = append(e.Abandoned[max(len(e.Abandoned)+1-maxAbandonedNames, 0):], o.Name)
 		})
+		c.updateMissing(processor)
 	}
 }
 

@@ -93,6 +93,31 @@ func TestVersionAdoptsAnExpectedSocket(t *testing.T) {
 	w.wantSocketAudit("a.g", "ada add expected by processor shop", " update declared")
 }
 
+// A partition applies the messages of a takeover one at a time, and can start calls after each.
+func TestOldVersionNeverGetsTheCallsOfAnExpectedSocket(t *testing.T) {
+	w := expecting(t)
+	o := w.do(w.expect("a.g")).Object
+	w.do(w.expect("a.h"))
+	w.startApp("shop", "v2-a", messages.AppPython, "a.f", "a.g")
+	processor, runs := new(messages.ConfigureProcessor), false
+	for _, m := range w.sent(messages.GroupID(o.GetSocket().Partition)) {
+		if c, ok := m.(*messages.ConfigureProcessor); ok {
+			processor = c
+		} else if c, ok := m.(*messages.ConfigureSocket); ok && c.Socket == o.Id {
+			runs = !c.Paused
+		}
+		if runs && processor.Commit != version("v2") && !slices.Contains(processor.Missing, "a.g") {
+			t.Fatalf("the calls can run on %s", processor.Commit)
+		}
+	}
+	if !runs || !slices.Equal(processor.Missing, []string{"a.h"}) {
+		t.Errorf("a.g runs: %t; the missing functions are %v", runs, processor.Missing)
+	}
+	if w.abandonAfter(time.Hour); len(w.shopConfiguration().Missing) > 0 {
+		t.Errorf("the missing functions are %v", w.shopConfiguration().Missing)
+	}
+}
+
 func TestExpectedSocketIsRefusedAfterItsTimeUntilATakeover(t *testing.T) {
 	w := expecting(t)
 	old := w.do(w.expect("a.g")).Object
@@ -243,12 +268,35 @@ func TestVacancyNamesTheLastNodeOnlyIfItWasLost(t *testing.T) {
 	w.do(&messages.NodeDown{Node: "worker-v1-b", Boot: 1, Reason: ReasonLeaving})
 	want(true, "")
 	w.startApp("shop", "v1-c", messages.AppPython, "a.f")
-	w.startApp("shop", "v1-pinned", messages.AppPython, "a.f")
 	w.stopNodes("v1-c") // the model forgets the node, but not its loss
-	w.do(&messages.NodeDown{Node: "worker-v1-pinned", Boot: 1, Reason: ReasonLeaving})
 	want(true, "v1-c")
 	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Force: true})
 	if left := keysBelow(w.state, []byte(departures)); len(left) > 0 {
 		t.Errorf("the departures %v remain", left)
+	}
+}
+
+func TestVacancyIgnoresTheNodesOfAHeldVersion(t *testing.T) {
+	w := expecting(t)
+	w.set("shop", &messages.Processor{Lock: "incident"}, lockField)
+	w.startApp("shop", "v2-a", messages.AppPython, "a.f")
+	w.stopNodes("v1-a")
+	w.do(&messages.NodeDown{Node: "worker-v2-a", Boot: 1, Reason: ReasonLeaving})
+	if v, vacant := VacancyOf(w.state, w.processor("shop"), ""); !vacant || v.LostNode != "v1-a" {
+		t.Errorf("got %+v and %t", v, vacant)
+	}
+}
+
+func TestEachQueueHasItsOwnVacancy(t *testing.T) {
+	w := withNodeQueues(t)
+	for _, queue := range []string{"celery", "mail", "batch"} {
+		w.startCelery("v1-"+queue, celeryNode{queues: queue})
+	}
+	w.stopNodes("v1-mail")
+	w.do(&messages.NodeDown{Node: "worker-v1-batch", Boot: 1, Reason: ReasonLeaving})
+	for queue, want := range map[string]string{"": "false ", "celery": "false ", "mail": "true v1-mail", "batch": "true "} {
+		if v, vacant := VacancyOf(w.state, w.processor("shop"), queue); fmt.Sprint(vacant, " ", v.LostNode) != want {
+			t.Errorf("queue %q: got %+v and %t, want %q", queue, v, vacant, want)
+		}
 	}
 }

@@ -12,7 +12,7 @@ export function Warnings({ socket, warnings = [] }: { socket: string; warnings: 
       {warnings.filter(({ kind }) => kind !== "paused").map(({ kind, reason }) => (
         <p key={kind} className="headline warn">
           <Text>{reason}</Text>
-          {kind !== "stalled" && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying(true)}>Retry now…</ActionButton>}
+          {(kind === "retrying" || kind === "blocked") && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying(true)}>Retry now…</ActionButton>}
         </p>
       ))}
       {retrying && <RetryNow targets={{ list: { socket }, find: undefined, selected: [] }} close={() => setRetrying(false)} />}

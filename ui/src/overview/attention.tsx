@@ -27,6 +27,7 @@ interface Item {
 const day = 86_400_000;
 /** Failures take at most this many rows, so that they cannot push the other causes out of view. */
 const maxFailures = 3;
+const warningTitles: Record<string, string> = { expected: "is not deployed yet", node_loss: "keeps losing nodes" };
 
 /** rollout describes a processor that failed to start or is deploying a commit. */
 function rollout({ id, name, status, message, processor }: ObjectJSON, deployments: ObjectJSON[]): Item {
@@ -82,9 +83,13 @@ function useAttention() {
       { key: `node ${id}`, icon: IconWarning, tone: "bad", title: `Node ${name} is down`, detail: "", action: "View", to: href("/nodes") }
     )),
     ...processors.filter((p) => p.processor?.serving || p.status === "failed").map((p) => rollout(p, deployments)),
+    ...(report.data?.unserved ?? []).map(({ processor, queue, lostNode }): Item => ({
+      key: `unserved ${processor} ${queue}`, icon: IconWarning, tone: lostNode ? "bad" : "warn", title: `${processor} has no node${queue ? ` for queue ${queue}` : ""}`,
+      detail: lostNode ? `its last node, ${lostNode}, was lost` : "", action: "View", to: href("/nodes"),
+    })),
     ...[...sinks, ...sources].flatMap(transferProblem),
     ...warnings.map(({ socket, kind, reason = "" }): Item => (
-      { key: `${kind} ${socket}`, icon: IconWarning, tone: "warn", title: `${socket} is ${kind}`, detail: reason, action: "Inspect", to: href("/functions", { name: socket }) }
+      { key: `${kind} ${socket}`, icon: IconWarning, tone: "warn", title: `${socket} ${warningTitles[kind ?? ""] ?? `is ${kind}`}`, detail: reason, action: "Inspect", to: href("/functions", { name: socket }) }
     )),
     ...(awaiting?.calls ?? []).map(({ id, socket, awaits }): Item => (
       { key: `approval ${id}`, icon: IconApproval, tone: "warn", title: `${socket || "A workflow"} awaits approval`, detail: `waiting for event “${awaits?.[0]?.event}”`, action: "Review", to: href(`/calls/${id}`) }

@@ -105,7 +105,7 @@ func fixOf(w *messages.SocketWarning) string {
 	case messages.WarningExpected:
 		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
 	case messages.WarningNodeLoss:
-		return "flowcli call cancel " + w.Call
+		return "if it is the cause, run: flowcli call cancel " + w.Call
 	}
 	return "fix the cause, then run: flowcli retry -s " + w.Socket + " --state queued"
 }

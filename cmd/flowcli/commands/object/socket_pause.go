@@ -45,6 +45,9 @@ Calls that have already started continue, including durable calls.`,
 		}
 		if !c.Structured() {
 			c.Notef("socket %s: %sd", name, action)
+			if !paused && r.GetObject().GetSocket().GetExpected() {
+				c.Notef("its calls still wait, because no version declares it yet")
+			}
 		}
 		return objects.PrintUpdated(c, r)
 	}

@@ -117,13 +117,16 @@ def _timeout() -> float:
     return _client.RETRY_TIMEOUT if os.environ.get("FLOW_CALL") else _dispatch.ENQUEUE_TIMEOUT
 
 
+def _is_registered(task: str) -> bool:
+    # app.tasks would finalize the other apps of this process.
+    return any(task in app._tasks for app in _state._get_active_apps())
+
+
 @contextlib.contextmanager
 def _sending(prefix: str, message: Mapping[str, Any]) -> Iterator[None]:
     """Lets a registered task wait for its code, and converts the errors of sending its message."""
     task, queue = message["headers"]["task"], message["properties"]["delivery_info"]["routing_key"]
-    # app.tasks would finalize the other apps of this process.
-    is_registered = any(task in app._tasks for app in _state._get_active_apps())
-    token = _expected.current.set(_expected.Code(prefix + socket_name(prefix, queue, task), "celery", prefix + queue) if is_registered else None)
+    token = _expected.current.set(_expected.Code(prefix + socket_name(prefix, queue, task), "celery", prefix + queue, is_present=lambda: _is_registered(task)))
     try:
         yield
     except NotFound as error:

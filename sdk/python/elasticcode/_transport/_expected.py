@@ -12,13 +12,13 @@ import sys
 import time
 from contextlib import suppress
 from contextvars import ContextVar
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from .._values import _edition
 from ..errors import FlowError, NotFound, Unreachable
 from . import _client
 
-_MAX_WARNINGS = 1000
+_MAX_WARNED = 1000  # sockets whose warning is not repeated
 _TABLE = re.compile(r"^\[tool\.elasticcode\]\s*$(.*?)(?=^\[|\Z)", re.MULTILINE | re.DOTALL)
 _EDITION = re.compile(r"^\s*edition\s*=\s*([123])\b", re.MULTILINE)
 
@@ -31,6 +31,7 @@ class Code(NamedTuple):
     queue: str = ""  # for Celery, with the app's prefix
     durable: bool = False
     module: str = ""
+    is_present: Callable[[], bool] = lambda: True  # called only after the node has reported a missing socket
 
 
 current: ContextVar[Code | None] = ContextVar("code", default=None)  # of the call that is being sent
@@ -44,7 +45,7 @@ def applies(socket: str | None) -> bool:
 
 def socket_id(socket: str | None, network: _client.Network, missing: NotFound, patience: float) -> str:
     """Returns the ID of a socket in which the call can wait. Otherwise it raises missing, with the node's reason."""
-    if (code := current.get()) is None or code.socket != socket:
+    if (code := current.get()) is None or code.socket != socket or not code.is_present():
         raise missing
     request = {"socket": socket, "app": code.app, "queue": code.queue, "durable": code.durable, "edition": _edition.own() or _declared_edition(code.module)}
     try:
@@ -61,9 +62,11 @@ def socket_id(socket: str | None, network: _client.Network, missing: NotFound, p
 
 
 def _warn(socket: str, response: dict[str, Any]) -> None:
-    if response["id"] not in _warned and len(_warned) < _MAX_WARNINGS:
+    if response["id"] not in _warned:
         import logging  # slow to import
 
+        if len(_warned) >= _MAX_WARNED:
+            _warned.clear()
         _warned.add(response["id"])
         until = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(int(response["until"]) // 1_000_000))
         logging.getLogger("elasticcode").warning("%s is not deployed yet; its calls wait until %s for a version of processor %s that has it", socket, until, response["processor"])

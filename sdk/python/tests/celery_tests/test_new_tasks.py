@@ -118,6 +118,14 @@ class Unchanged(unittest.TestCase):
         self.assertEqual(output, ("False", ""))
 
 
+class Installed(unittest.TestCase):
+    def test_an_installed_app_needs_only_variables(self):
+        release = Release("vendor", "v1", celery_tasks("f"))
+        (release.folder / "vendor.py").rename(running.node.directory / "site/vendor.py")
+        self.assertEqual(release.start().run("print(f.delay(1).get(60))")[0], "['f', 1]")
+        self.assertEqual(release.run("f.delay(2)", CELERY_RESULT_BACKEND=""), ("", ""))  # no backend imports the package
+
+
 class NewTasks(unittest.TestCase):
     def test_celery_tasks_wait_for_their_release(self):
         first = Release("store", "v1", celery_tasks("old")).start()
