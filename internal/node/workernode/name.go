@@ -21,7 +21,7 @@ func (w *workerNode) name() string {
 	if given := w.given.Load(); given != nil {
 		return *given
 	}
-	return w.place.Directory.Identity().Name
+	return w.requested
 }
 
 // printedName returns the name for the node's own output. It is empty until the network has named an

@@ -40,6 +40,8 @@ type workerNode struct {
 	world  host.Boundary      // has only a network, a listener and a disk
 	info   *messages.NodeInfo // never changes
 
+	requested string // the name in the node's identity, which is also printed after the place has closed
+
 	key   *trust.WorkerIdentity
 	token trust.JoinToken // zero if the network has no secret
 
@@ -128,6 +130,7 @@ func (w *workerNode) open(ctx context.Context, c *shutdown.Closers, level uint32
 		return err
 	}
 	c.Add("place", func(context.Context) error { return w.place.Close() })
+	w.requested = w.place.Directory.Identity().Name
 	w.world = host.ForWorker(w.place)
 	w.place.Secured = !w.token.IsZero()
 	hostname, _ := os.Hostname()
