@@ -37,7 +37,7 @@ func builtinFlow(text []byte) *twin.Flow {
 
 // defaultFlow returns the workload of a run that specifies none.
 func (o Options) defaultFlow() *twin.Flow {
-	if o.External > 0 {
+	if o.External > 0 || o.Embedded {
 		return StatefulFlow()
 	}
 	if o.Workers > 0 {

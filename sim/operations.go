@@ -49,9 +49,14 @@ func (w *World) restart(m *machine, down time.Duration) {
 
 // rolling restarts the nodes in turn, as many of them as the time allows.
 func rolling(w *World, e Event) {
+	w.release++
 	for i := range w.options.Nodes {
 		if at := w.now + int64(i)*int64(e.For+time.Second); at < w.until {
-			w.at(at, func() { w.restart(w.machines[(e.Node+i)%w.options.Nodes], e.For/2) })
+			w.at(at, func() {
+				m := w.machines[(e.Node+i)%w.options.Nodes]
+				w.upgradeEmbedded(m)
+				w.restart(m, e.For/2)
+			})
 		}
 	}
 }

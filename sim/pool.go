@@ -102,9 +102,9 @@ func (w *World) addWorker() *machine {
 }
 
 // serverRole returns the role of the server with an index. In a run with worker nodes, only the
-// first server also runs calls.
+// first server also runs calls, unless the servers are embedded.
 func (w *World) serverRole(index int) string {
-	if w.options.Workers > 0 && index > 0 {
+	if w.options.Workers > 0 && index > 0 && !w.options.Embedded {
 		return messages.RoleServer
 	}
 	return messages.RoleAll

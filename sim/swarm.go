@@ -90,10 +90,10 @@ func (o Options) varied(seed uint64) Options {
 	if o.Nodes == 0 {
 		o.Nodes = sizes[rng.IntN(len(sizes))]
 	}
-	if outage, ok := o.asOutage(stream(seed, "outage")); ok && seed%outageOneIn == 0 {
+	if outage, ok := o.asOutage(stream(seed, "outage")); ok && seed%outageOneIn == 0 && !o.Embedded {
 		return outage
 	}
-	if o.Workers == 0 && o.Flow == nil && (seed%4 == 1 || seed%8 == 0) {
+	if o.Workers == 0 && (o.Embedded || o.Flow == nil && (seed%4 == 1 || seed%8 == 0)) {
 		o.Workers = 1 + rng.IntN(swarmWorkers)
 	}
 	if o.External == 0 && o.Workers == 0 && o.Flow == nil && seed%8 == 6 {
@@ -107,7 +107,7 @@ func (o Options) varied(seed uint64) Options {
 	if o.Callers == 0 {
 		o.Callers = 1 + rng.IntN(DefaultCallers)
 	}
-	if o.Flow == nil && (seed%2 == 0 || o.External > 0) {
+	if o.Flow == nil && (seed%2 == 0 || o.External > 0 || o.Embedded) {
 		o.Flow = StatefulFlow()
 	}
 	if o.Flow == nil && seed%4 == 3 {

@@ -20,6 +20,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/buggify"
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/standin"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -29,6 +30,7 @@ type Options struct {
 	Nodes    int           `json:"nodes"`
 	Workers  int           `json:"workers,omitempty"`  // worker nodes, in addition to Nodes
 	External int           `json:"external,omitempty"` // external nodes, which need a stateful flow
+	Embedded bool          `json:"embedded,omitempty"` // the servers bring code like external nodes; the other code needs Workers
 	Zones    int           `json:"zones,omitempty"`    // the servers are assigned to this many zones in turn; 0: no zones
 	Blobs    bool          `json:"blobs,omitempty"`    // clients and functions send their values as blobs
 	For      time.Duration `json:"for"`                // simulated; must be longer than Settle
@@ -69,6 +71,7 @@ type World struct {
 	trace     *trace
 	script    []Event
 	added     int            // partitions
+	release   int            // the newest version of the embedded servers
 	joined    int            // nodes that came later
 	until     int64          // no event after it
 	awayUntil int64          // a node stays away so long
@@ -122,11 +125,14 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if o.External < 0 || o.External+o.Workers > maxWorkers || o.External > 0 && o.Flow.Stateful == 0 {
 		return nil, fmt.Errorf("cannot simulate %d external nodes: they need a stateful flow, and count toward the limit of %d worker nodes", o.External, maxWorkers)
 	}
+	if o.Embedded && (o.Workers == 0 || o.External > 0 || o.Flow.Stateful == 0) {
+		return nil, errors.New("cannot simulate embedded servers: they need a stateful flow, worker nodes for its other code, and no external nodes")
+	}
 	if o.Callers == 0 {
 		o.Callers = DefaultCallers
 	}
 	began := time.Now()
-	w := &World{options: o, guest: g, trace: newTrace(o.Trace)}
+	w := &World{options: o, guest: g, trace: newTrace(o.Trace), release: 1}
 	w.now = epoch
 	w.net = &network{world: w, rng: w.stream("network"), conditions: map[link]*condition{}}
 	w.logs = Logs{}
@@ -135,7 +141,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 		w.script = draw(w.stream("faults"), o)
 	}
 	if w.changesVersion() {
-		w.options.Workers, w.options.External = 0, 0 // the older release has no worker nodes
+		w.options.Workers, w.options.External, w.options.Embedded = 0, 0, false // the older release has no worker nodes
 	}
 	if o.Blobs && !w.changesVersion() { // the older release has no blobs
 		w.blobs = newBlobChecker(w)
@@ -200,6 +206,9 @@ func (w *World) build() {
 		w.addExternal()
 	}
 	clients.env = append(clients.env, [2]string{"SIM_WORKERS", strconv.Itoa(w.options.Workers)}, [2]string{"SIM_EXTERNAL", strconv.Itoa(w.options.External)})
+	if w.options.Embedded {
+		clients.env = append(clients.env, [2]string{"SIM_EMBEDDED", "1"})
+	}
 	if w.changesVersion() {
 		clients.env = append(clients.env, [2]string{"SIM_UPGRADES", "1"})
 	}
@@ -227,6 +236,8 @@ func (o Options) cpus(role string) int {
 		return 0
 	case o.Flow.CPUs > 0:
 		return o.Flow.CPUs
+	case role == messages.RoleAll && o.Embedded:
+		return max(leastCPUs, standin.Slots)
 	case role == messages.RoleAll && o.Workers > 0:
 		return 1
 	}
@@ -242,6 +253,9 @@ func (w *World) serverEnv(index int) [][2]string {
 	}
 	if w.hasSecret() {
 		env = append(env, [2]string{"SIM_SECRET", "1"})
+	}
+	if w.options.Embedded {
+		env = append(env, versionEnv(w.release))
 	}
 	if zones := w.options.Zones; zones > 0 {
 		env = append(env, [2]string{"SIM_ZONE", "z" + strconv.Itoa(1+index%zones)})

@@ -23,6 +23,7 @@ func world(f *pflag.FlagSet, o *sim.Options) (read func() error) {
 	f.StringSliceVar(&o.Buggify, "buggify", sim.Points(), "`points` in the code at which rare events are made frequent; none: \"\"")
 	f.IntVar(&o.Workers, "workers", 0, "worker nodes, in addition to --nodes; in a swarm, 0 lets each seed choose")
 	f.IntVar(&o.External, "external", 0, "external nodes, which are replaced by other versions; in a swarm, 0 lets each seed choose")
+	f.BoolVar(&o.Embedded, "embedded", false, "make the servers embedded ones, which get a new version in each rolling restart; needs --workers")
 	f.IntVar(&o.Zones, "zones", 0, "zones that the nodes are spread over; in a swarm, 0 lets each seed choose")
 	f.BoolVar(&o.Blobs, "blobs", false, "send values as blobs; in a swarm, some seeds do so without this flag")
 	f.IntVar(&o.Callers, "callers", sim.DefaultCallers, "number of concurrent callers; in a swarm, the maximum that a seed can choose")

@@ -18,9 +18,9 @@ func externalCode() *messages.ExternalCode {
 	return &messages.ExternalCode{Processor: standin.Processors[0], Version: version, App: messages.AppPython, Module: standin.Module}
 }
 
-// create adds an object. If external nodes create it, it waits for their first version and sets its settings.
+// create adds an object. If nodes bring its code, it waits for their first version and sets its settings.
 func create(ctx context.Context, c *client.Client, o *messages.Object) error {
-	if number("SIM_EXTERNAL") == 0 || o.GetProcessor() == nil || o.Name != standin.Processors[0] {
+	if number("SIM_EXTERNAL") == 0 && os.Getenv("SIM_EMBEDDED") == "" || o.GetProcessor() == nil || o.Name != standin.Processors[0] {
 		_, err := c.Create(ctx, o)
 		return err
 	}
