@@ -1,4 +1,5 @@
-// Command dist builds the release archives, the wheels and their checksums. Run it with `make dist`.
+// Command dist builds the release archives, the wheels, the Go modules and their checksums. Run it with
+// `make dist`.
 package main
 
 import (
@@ -6,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -28,7 +30,8 @@ type target struct {
 // release holds the settings that all archives share.
 type release struct {
 	version, ldflags string
-	time             time.Time // of every file, so that archives are reproducible
+	time             time.Time         // of every file, so that archives are reproducible
+	modules          map[string][]byte // the files of the folder go, by path
 }
 
 func main() {
@@ -39,7 +42,11 @@ func main() {
 	out := flag.String("out", "bin/dist", "output `directory`")
 	flag.Parse()
 	r.time = time.Unix(*seconds, 0).UTC()
-	if err := r.write(*out, flag.Args(), r.build); err != nil {
+	var err error
+	if r.modules, err = goProxy(".", r.time); err == nil {
+		err = r.write(*out, flag.Args(), r.build)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "dist:", err)
 		os.Exit(1)
 	}
@@ -79,6 +86,9 @@ func (r release) write(dir string, selected []string, build func(target) (built,
 		if err != nil {
 			return err
 		}
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
+			return err
+		}
 		fmt.Println(filepath.Join(dir, name))
 		sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(data), name)
 		return os.WriteFile(filepath.Join(dir, name), data, 0o644)
@@ -106,6 +116,11 @@ func (r release) write(dir string, selected []string, build func(target) (built,
 	}
 	if err := save(python.Wheel()); err != nil {
 		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.modules)) {
+		if err := save("go/"+name, r.modules[name], nil); err != nil {
+			return err
+		}
 	}
 	return os.WriteFile(filepath.Join(dir, "SHA256SUMS"), sums, 0o644)
 }

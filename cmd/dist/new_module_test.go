@@ -1,0 +1,108 @@
+//go:build e2e
+
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+)
+
+const newProgram = `package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+
+	"github.com/elasticcode/flow/sdk/go/flow"
+	"github.com/elasticcode/flow/sdk/go/flownode"
+)
+
+const Double = flow.Socket[int, int]("shop.double")
+
+var handler = flow.HandleTask(Double, func(_ context.Context, n int) (int, error) { return 2 * n, nil })
+
+func main() {
+	ctx, stop := context.WithCancel(context.Background())
+	n, err := flownode.Start(ctx, flownode.Config{Processor: "shop", Data: "./flow"}, handler)
+	if err != nil {
+		log.Fatal(err)
+	}
+	result, err := Double.Run(ctx, n.Client, 21)
+	stop()
+	fmt.Println("result:", result, err, n.Wait())
+}
+`
+
+const newTest = `package main
+
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/sdk/go/flowtest"
+)
+
+func TestDouble(t *testing.T) {
+	if n, err := Double.Run(t.Context(), flowtest.Start(t, handler).Client, 4); n != 8 {
+		t.Fatal(n, err)
+	}
+}
+`
+
+// This test uses the last commit, and compiles all of Flow again.
+func TestNewModuleNeedsNoOtherProgram(t *testing.T) {
+	dir := t.TempDir()
+	run := func(in string, variables []string, command ...string) string {
+		t.Helper()
+		c := exec.Command(command[0], command[1:]...)
+		c.Dir, c.Env = in, append(os.Environ(), variables...)
+		out, err := c.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %v\n%s", command, err, out)
+		}
+		return strings.TrimSpace(string(out))
+	}
+	files, err := goProxy("../..", time.Unix(1e9, 0))
+	check(t, err)
+	served := fstest.MapFS{}
+	for name, data := range files {
+		served[name] = &fstest.MapFile{Data: data}
+	}
+	check(t, os.CopyFS(dir+"/dist", served))
+	run("../..", nil, "git", "clone", "-q", "--bare", "--shared", ".", dir+"/git")
+	for _, folder := range moduleFolders {
+		run(dir+"/git", nil, "git", "tag", "-f", path.Join(folder, strings.TrimSpace(string(files[rootModule+"/@v/list"]))), run("../..", nil, "git", "rev-parse", "HEAD"))
+	}
+
+	// A separate module cache keeps the unreleased version out of the user's.
+	dependencies := "file://" + filepath.Join(run(".", nil, "go", "env", "GOMODCACHE"), "cache/download") + "," + run(".", nil, "go", "env", "GOPROXY")
+	common := []string{"GOMODCACHE=" + dir + "/modules", "GOFLAGS=" + run(".", nil, "go", "env", "GOFLAGS") + " -modcacherw", "GOSUMDB=off",
+		"FLOW_BIN=" + dir + "/missing", "XDG_RUNTIME_DIR=" + dir}
+	var sums []string
+	for _, from := range [][]string{
+		{"GOPROXY=file://" + dir + "/dist," + dependencies},
+		{"GOPROXY=" + dependencies, "GOPRIVATE=" + rootModule, "GIT_ALLOW_PROTOCOL=file",
+			"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + dir + "/git.insteadOf", "GIT_CONFIG_VALUE_0=https://" + rootModule},
+	} {
+		check(t, os.RemoveAll(dir+"/modules/github.com/elasticcode"))
+		check(t, os.RemoveAll(dir+"/modules/cache/download/github.com/elasticcode"))
+		project, variables := t.TempDir(), append(from, common...)
+		check(t, os.CopyFS(project, fstest.MapFS{"main.go": {Data: []byte(newProgram)}, "main_test.go": {Data: []byte(newTest)}}))
+		run(project, variables, "go", "mod", "init", "example.com/shop")
+		run(project, variables, "go", "get", rootModule+"/sdk/go/flownode")
+		if out := run(project, variables, "go", "run", "."); !strings.HasSuffix(out, "result: 42 <nil> <nil>") {
+			t.Errorf("the program printed:\n%s", out)
+		}
+		run(project, variables, "go", "test", "-vet=off", ".")
+		sums = append(sums, run(project, nil, "grep", rootModule, "go.sum"))
+	}
+	if sums[0] != sums[1] {
+		t.Errorf("the folder has the checksums\n%s\nbut git has\n%s", sums[0], sums[1])
+	}
+}
