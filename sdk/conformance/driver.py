@@ -71,6 +71,18 @@ class Project:
             if os.path.exists(f"/proc/{pid}/cwd/{self.marker}"):
                 yield int(pid)
 
+    def advance(self, duration: int) -> None:
+        body = json.dumps({"duration": duration, "timeout": 1000 * WAIT}).encode()
+        request = urllib.request.Request(f"{self.node.address}/flow.test.Clock/Advance", body, {"Content-Type": "application/json"})
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
+
+    def kill(self) -> None:
+        workers = list(self.workers())
+        assert workers, "no worker is running"
+        for pid in workers:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
     def read(self, *command: str) -> Any:
         return json.loads(self.node.flowcli("-o", "json", *command))
 
@@ -132,16 +144,10 @@ class Run:
         self.call_of(action).resume()
 
     def do_advance(self, action: Action) -> None:
-        body = json.dumps({"duration": milliseconds(action["advance"], "advance"), "timeout": 1000 * WAIT}).encode()
-        request = urllib.request.Request(f"{self.project.node.address}/flow.test.Clock/Advance", body, {"Content-Type": "application/json"})
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
+        self.project.advance(milliseconds(action["advance"], "advance"))
 
     def do_kill(self, _: Action) -> None:
-        workers = list(self.project.workers())
-        assert workers, "no worker is running"
-        for pid in workers:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL)
+        self.project.kill()
 
     def do_update(self, action: Action) -> None:
         self.project.node.flowcli("update", "socket", f"{self.project.language}.{action['update']}", action["with"])

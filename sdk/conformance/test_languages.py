@@ -7,6 +7,7 @@ import itertools
 import os
 import re
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python/tests"))
 
 from deployment import BIN, start_node  # noqa: E402
 from driver import HERE, LANGUAGES, Project, Run  # noqa: E402
+from library import Embedded, External, Flowtest, Program, build  # noqa: E402
 
 CASES: dict[str, Any] = {f"{file.stem}: {name}": case for file in sorted(HERE.glob("cases/*.yaml")) for name, case in yaml.safe_load(file.read_text("utf-8")).items()}
 
@@ -71,6 +73,35 @@ class Declared(Replayed):
 class DeclaredConcurrent(Concurrent):
     languages = ["nodejs"]
     declared = True
+
+
+class Library(unittest.TestCase):
+    program: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        os.environ["FLOW_BIN"] = str(BIN)
+        cls.program = build(Path(folder.name))
+
+    def run_cases(self, mode: type[Program]) -> None:
+        cases = {f"{name} in go": case for name, case in CASES.items() if mode.supports(case) and re.search(os.environ.get("CASES", ""), f"{name} in go")}
+        self.assertTrue(cases, "CASES matches no case")
+        with contextlib.ExitStack() as stack:
+            project = mode(stack, self.program)
+            for title, case in cases.items():
+                with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if "go" in case.get("gaps", {}) else contextlib.nullcontext():
+                    Run(project, "go").run(case["do"])
+
+    def test_embedded(self) -> None:
+        self.run_cases(Embedded)
+
+    def test_external(self) -> None:
+        self.run_cases(External)
+
+    def test_flowtest(self) -> None:
+        self.run_cases(Flowtest)
 
 
 if __name__ == "__main__":

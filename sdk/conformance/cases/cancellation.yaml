@@ -20,6 +20,7 @@ compensation follows the last of several children:
     - {effects: [reserved 1, reserved 3, released]}
 
 compensation follows a step that ignores its cancellation:
+  never_returns: true
   do:
     - {call: stubborn, with: $log}
     - {effects: [holding]}
@@ -28,6 +29,7 @@ compensation follows a step that ignores its cancellation:
     - {warned: true}
 
 a retry follows a step that ignores its time limit:
+  never_returns: true
   do:
     - {call: overdue, with: $log}
     - {result: alone}
