@@ -66,6 +66,7 @@ generate: ## regenerate the Go code of messages/*.proto and the web UI's types
 	cd tools && $(GO) run ./genproto
 	$(GO) run ./ui/types
 	$(GO) test -run '^TestPackagesHaveTheVersion$$' ./internal/repotest -set-version
+	cd sdk/go/flownode && $(GO) mod tidy
 	$(GO) run ./internal/code/gosdk/pack
 	python3 -B sdk/python/build/reference.py
 	python3 -B sdk/python/tests/conformance/page.py

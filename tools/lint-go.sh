@@ -25,6 +25,7 @@ lint() { "$root/bin/env/programs/bin/golangci-lint" run --allow-parallel-runners
 
 if git ls-files -z '*.go' | xargs -0 gofmt -l | grep .; then echo 'run gofmt -w on these files'; status=1; fi
 go mod tidy -diff || status=1
+go mod tidy -C sdk/go/flownode -diff || status=1
 go run -C tools ./genproto -check || status=1
 
 # These tags only add files, so one run covers them all.
@@ -39,7 +40,7 @@ portable=(./internal/worker ./internal/code/diskcache ./internal/api/guard)
 lint --build-tags portable,grpcnotrace --disable unused "${portable[@]}"
 checked "$(files -tags portable,grpcnotrace "${portable[@]}")"
 
-for module in tools sdk/go sdk/conformance/go examples/orders; do
+for module in tools sdk/go sdk/go/flownode sdk/conformance/go examples/orders; do
   cd $module
   lint ./...
   checked "$(files ./...)"

@@ -260,6 +260,13 @@ func (p *InProcess) AnnounceShutdown(time.Time) {
 	p.changed()
 }
 
+// Reopen undoes AnnounceShutdown, for a node that has restarted itself.
+func (p *InProcess) Reopen() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopping = false
+}
+
 // Close stops the runner. It returns ErrStuck if handlers are still running.
 func (p *InProcess) Close() error {
 	p.mu.Lock()

@@ -41,6 +41,8 @@ var stages = []stage{
 		each: goModules, script: goModuleTest},
 	{name: "go-sdk-race", suite: check, about: "the Go SDK with the race detector", after: []string{"binaries", "race-build"},
 		each: goModules, script: raceFlags + goModuleTest},
+	{name: "flownode", suite: check, about: "the node as a Go library, and its example", heavy: true, after: []string{"binaries"},
+		script: `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
 	{name: "lint-go", suite: check, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"programs-env", "wasm"},
 		script: `bash tools/lint-go.sh`},
 	{name: "ui-test", suite: check, about: "the web UI in Chromium", after: []string{"browser"},
@@ -63,7 +65,7 @@ var stages = []stage{
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
 	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
-		each: `echo Cached Replayed Shared Concurrent DeclaredConcurrent; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
+		each: `echo Cached Replayed Shared Concurrent DeclaredConcurrent Library; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
 		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
 	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm"}, programs: []string{"node"},
@@ -111,6 +113,10 @@ var stages = []stage{
 	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
 		each: matching(e2eTests, asRoot), script: needRoot + e2eTest},
 
+	{name: "flownode-race", suite: long, about: "the node as a Go library, with cgo and the race detector", heavy: true, after: []string{"binaries", "race-build"},
+		script: raceFlags + `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
+	{name: "go-get", suite: long, about: "a new Go module that gets flownode from git, and from make dist", heavy: true, after: []string{"binaries"},
+		script: `GOGC=400 ` + goTest + ` -v -count=1 -tags e2e,grpcnotrace -run NewModule ./cmd/dist`},
 	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
 		make -s bin/plants.wasm
 		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant

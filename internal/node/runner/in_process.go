@@ -18,6 +18,7 @@ import (
 // that worker nodes run. On an external node, repositories is nil.
 func openInProcess(c config.Config, repositories *code.Source, logger *slog.Logger) Runtime {
 	own := c.Library.Workers
+	own.Reopen()
 	workers := newWorkers(func(_ context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
 		return own.Join(env, events)
 	})

@@ -30,6 +30,14 @@ func (c *change) withEmbeddedCode(op string, info *messages.NodeInfo, known *mes
 	return stored
 }
 
+// embeddedOnlyProblem explains why embedded servers do not run another processor.
+func embeddedOnlyProblem(processor *messages.Object) string {
+	if IsOutbox(processor) {
+		return "embedded servers run only their own program; an outbox needs no workers, so for that, run: flowcli proc stop " + processor.Name
+	}
+	return "embedded servers run only their own program; add a node with: flow-node --role worker"
+}
+
 // needsOwnProcess reports whether a processor has settings that only a process for each call can enforce.
 func needsOwnProcess(p *messages.Processor) bool {
 	return p.Memory > 0 || p.Cputime > 0 || p.LostAfter > 0 || len(p.Resources) > 0
@@ -52,5 +60,9 @@ func hasInProcessMisfit(view kv.View, processor *messages.Object) bool {
 // return with the current version.
 func isOnlyNode(view kv.View) bool {
 	nodes := allNodes(view)
-	return len(nodes) == 1 && !nodes[0].IsWorkerNode() && nodes[0].GetNode().External != nil
+	return len(nodes) == 1 && isEmbeddedServer(nodes[0])
+}
+
+func isEmbeddedServer(node *messages.Object) bool {
+	return !node.IsWorkerNode() && node.GetNode().External != nil
 }

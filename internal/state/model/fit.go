@@ -140,6 +140,8 @@ func WhyNoNode(view kv.View, o *messages.Object) string {
 	switch lack, nodes := bestNodes(view, o); {
 	case lack == placement.OtherScheduler && p.Hostname != "":
 		return storedtext.PinnedNodeScheduler.At(FeatureLevel(view), p.Hostname, scheduler)
+	case lack == placement.OtherScheduler && scheduler == DefaultScheduler && slices.ContainsFunc(nodes, isEmbeddedServer):
+		return embeddedOnlyProblem(o)
 	case lack == placement.OtherScheduler:
 		return fmt.Sprintf("scheduler %s has no node", scheduler)
 	case lack == placement.NotApart:

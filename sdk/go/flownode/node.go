@@ -168,6 +168,7 @@ func (n *Node) run(settings config.Config) (err error) {
 	cancel()
 	n.stop(errDone)
 	<-drained
+	n.transport.stopped.Store(true)
 	n.transport.CloseIdleConnections()
 	cause, stuck := context.Cause(n.stopping), settings.Library.Workers.Close()
 	if errors.Is(cause, errDone) || errors.Is(cause, ErrStuck) && stuck != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/sdk/go/internal/api"
 )
 
 const (
@@ -45,6 +46,7 @@ type transport struct {
 	current atomic.Pointer[opening]
 	http    http.Transport
 
+	stopped   atomic.Bool
 	open      atomic.Int64 // requests without a response
 	lastEnded atomic.Int64 // in Unix nanoseconds
 }
@@ -60,7 +62,10 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		t.open.Add(-1)
 	}()
 	o := t.current.Load()
-	header, err := o.authorize()
+	header, err := "", api.ErrStopped
+	if !t.stopped.Load() {
+		header, err = o.authorize()
+	}
 	if err != nil {
 		if r.Body != nil {
 			r.Body.Close()

@@ -28,6 +28,9 @@ var (
 var kinds = map[string]error{"NOT_FOUND": ErrNotFound, "CONFLICT": ErrConflict, "DENIED": ErrDenied, "EXHAUSTED": ErrFull, "GONE": ErrGone,
 	"INTERNAL": errInternal, "UNAVAILABLE": ErrUnreachable, "NOT_LEADER": ErrUnreachable, "DEADLINE": ErrUnreachable}
 
+// ErrStopped is an ErrUnreachable that is not retried. The client of package flownode has only its own node.
+var ErrStopped = Errorf(ErrUnreachable, "this program's node has stopped; calls that it has accepted continue when a node runs again")
+
 type requestError struct {
 	kind       error
 	message    string

@@ -147,7 +147,7 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 			t.preferred.Store(i)
 			return nil
 		}
-		if ctx.Err() != nil || errors.As(err, &refusal) && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrFull) {
+		if ctx.Err() != nil || errors.Is(err, ErrStopped) || errors.As(err, &refusal) && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrFull) {
 			return cmp.Or(ctx.Err(), err)
 		}
 		if op := new(net.OpError); !errors.Is(err, ErrFull) {
