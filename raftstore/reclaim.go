@@ -27,6 +27,14 @@ func (s *Store) Reclaim(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
+// CompactSkipped removes the deleted keys that have slowed recent scans, if there are any.
+func (s *Store) CompactSkipped(ctx context.Context) error {
+	if store, ok := s.parts.KV.(Compactor); ok {
+		return store.CompactSkipped(ctx, s.renew)
+	}
+	return nil
+}
+
 // shrink passes the replica's latest changes to the key-value store. If the log holds more than twice
 // the trailing bytes, it also truncates the log to that size.
 func (g *Group) shrink(trailing int64) error {

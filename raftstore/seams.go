@@ -91,6 +91,12 @@ type Reclaimer interface {
 	Reclaim(ctx context.Context, budget uint64, renew func()) error
 }
 
+// Compactor is a KV whose scans are slowed by deleted keys.
+type Compactor interface {
+	// CompactSkipped removes the deleted keys that have slowed recent scans. It uses renew as Purge does.
+	CompactSkipped(ctx context.Context, renew func()) error
+}
+
 // Batch is one atomic change of a KV. The store owns its memory afterwards.
 type Batch struct {
 	Erase  []Range // erased before the writes

@@ -63,9 +63,12 @@ func (s *Store) ExpectMisses(prefixes ...string) {
 	s.resizeCache()
 }
 
-func (s *Store) expectsMiss(key []byte) bool {
+func (s *Store) expectsMiss(key []byte) bool { return inIndex(key, s.indexes) }
+
+// inIndex reports whether the state machine's part of a key has one of the prefixes.
+func inIndex(key []byte, prefixes []string) bool {
 	name := key[min(kindBytes-1, len(key)):]
-	return slices.ContainsFunc(s.indexes, func(prefix string) bool { return bytes.HasPrefix(name, []byte(prefix)) })
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return bytes.HasPrefix(name, []byte(prefix)) })
 }
 
 // noteCommit resizes the cache once enough bytes have been committed.

@@ -48,7 +48,7 @@ const (
 	reclaimTimeout = 30 * time.Second // of one round; a backup can pin deleted data for longer
 )
 
-// DiskReclaimer frees space while the disk is nearly full.
+// DiskReclaimer frees space while the disk is nearly full. Otherwise it removes the deleted keys that slow scans.
 type DiskReclaimer struct {
 	Boundary host.Boundary
 	Store    *raftstore.Store
@@ -67,8 +67,18 @@ func (r *DiskReclaimer) Run(ctx context.Context) {
 		began := time.Now()
 		if r.Boundary.Free() < 2*r.Boundary.Reserve() {
 			r.reclaimOnce(ctx)
+		} else {
+			r.compactOnce(ctx)
 		}
 		pause = min(max(reclaimPause, 2*time.Since(began)), reclaimTimeout) // leave most of the disk's time to calls
+	}
+}
+
+func (r *DiskReclaimer) compactOnce(ctx context.Context) {
+	round, cancel := context.WithTimeout(ctx, reclaimTimeout)
+	defer cancel()
+	if err := r.Store.CompactSkipped(round); err != nil && round.Err() == nil {
+		r.Log.Warn("cannot compact an index", "error", err)
 	}
 }
 

@@ -40,6 +40,7 @@ func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
 		return Boundary{}, err
 	}
 	kv.ExpectMisses(partition.IDIndexes()...)
+	kv.ExpectTombstones(partition.ActorIndexes)
 	var logs raftstore.Logs = wallog.Logs{}
 	if c.LogStore == "bolt" {
 		logs = boltlog.Logs{}

@@ -16,6 +16,9 @@ import (
 
 const findingActors = "find actors"
 
+// ActorIndexes is the key prefix of the actors' indexes. A lookup there can skip many deleted keys.
+const ActorIndexes = actor.IndexEntries
+
 // maxCompared limits the entries that one page of a search for duplicates reads.
 const maxCompared = 100_000
 
@@ -64,7 +67,7 @@ func selectEntries(view kv.View, x actor.Index, in indexkey.Interval, q *message
 			entries(func(e actor.Entry) bool { return yield(e, true) })
 			return
 		}
-		// Each entry is held back until its successor is known.
+		// Each entry is yielded only once its successor is known.
 		var held actor.Entry
 		shared := false
 		for e := range entries {

@@ -10,10 +10,10 @@ import (
 	"github.com/elasticcode/flow/messages/indexkey"
 )
 
-const (
-	indexLists   = "A/i/"
-	indexEntries = "A/j/"
-)
+const indexLists = "A/i/"
+
+// IndexEntries is the key prefix of the entries of all indexes.
+const IndexEntries = "A/j/"
 
 // Index orders the actors of a class by one attribute of their state.
 type Index struct {
@@ -67,7 +67,7 @@ type Entry struct {
 func (e Entry) Position() string { return string(e.Value) + e.Actor }
 
 func entryKey(number uint32, e Entry) []byte {
-	b := append(make([]byte, 0, len(indexEntries)+4+len(e.Value)+len(e.Actor)), indexEntries...)
+	b := append(make([]byte, 0, len(IndexEntries)+4+len(e.Value)+len(e.Actor)), IndexEntries...)
 	return append(append(binary.BigEndian.AppendUint32(b, number), e.Value...), e.Actor...)
 }
 
@@ -102,7 +102,7 @@ func Entries(view kv.View, number uint32, in indexkey.Interval, reverse bool) it
 			scan = view.ScanBack
 		}
 		for k := range scan(entryKey(number, Entry{Actor: in.From}), entryKey(number, Entry{Actor: in.To})) {
-			position := k[len(indexEntries)+4:]
+			position := k[len(IndexEntries)+4:]
 			n := indexkey.Len(position)
 			if !yield(Entry{bytes.Clone(position[:n]), string(position[n:])}) {
 				return
@@ -128,8 +128,8 @@ func (x Index) MustBeUnique(value []byte) bool {
 // It is for checks.
 func IndexCensus(view kv.View) (entries map[uint32]int, scopes []uint32) {
 	entries = map[uint32]int{}
-	for k := range view.Scan([]byte(indexEntries), kv.PrefixEnd([]byte(indexEntries))) {
-		entries[binary.BigEndian.Uint32(k[len(indexEntries):])]++
+	for k := range view.Scan([]byte(IndexEntries), kv.PrefixEnd([]byte(IndexEntries))) {
+		entries[binary.BigEndian.Uint32(k[len(IndexEntries):])]++
 	}
 	for k := range view.Scan([]byte(indexLists), kv.PrefixEnd([]byte(indexLists))) {
 		scopes = append(scopes, binary.BigEndian.Uint32(k[len(indexLists):]))
