@@ -143,6 +143,9 @@ func (s *served) allRows(statement string) ([]string, error) {
 func copyTable(t *testing.T, s *served, db *sqlite3.Conn, table *tables.Table, g *generator) {
 	names, declared := []string{"rowid"}, []string{}
 	for _, c := range table.Columns {
+		if c.Hidden {
+			continue
+		}
 		kind := map[string]string{"integer": "INTEGER", "boolean": "INTEGER", "real": "REAL"}[c.Type]
 		if kind == "" {
 			kind = "TEXT"

@@ -47,7 +47,7 @@ type Column struct {
 	Name  string
 	Type  string // text, integer, real, boolean, time, json or any
 	About string
-	// Hidden means that select * omits the column.
+	// Hidden means that only a statement that is invalid without the column can see it.
 	Hidden bool
 	// Takes lists the conditions on this column that avoid a full scan.
 	Takes Takes

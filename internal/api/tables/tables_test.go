@@ -89,6 +89,28 @@ func TestStatementsRead(t *testing.T) {
 	}
 }
 
+func TestColumnTagFindsCallsAndLeavesAliasesAlone(t *testing.T) {
+	s := serve(t)
+	s.RaiseLevel()
+	for _, tags := range [][]string{{"order=7", "shop=a"}, {"order=8", "shop=a"}} {
+		if _, err := s.Run(&messages.RunRequest{Socket: "sample.do_something", Data: apitest.Data(`"x"`), Tags: tags}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for statement, want := range map[string][]string{
+		"select tag, tags ->> 'shop' from call where tag = 'order=7'":                 {`["order=7","a"]`},
+		"select count(*) from call where tag in ('order=7', 'order=8', 'order=9')":    {`[2]`},
+		"select count(*) from call where tag = 'shop=a' and state = 'finished'":       {`[2]`},
+		"select state, count(*) from call where tag = 'order=7' group by state":       {`["finished",1]`},
+		"select tags ->> 'shop' as tag, count(*) from call group by tag order by tag": {`[null,5]`, `["a",2]`},
+		"select tags ->> 'order' as tag from call where tag = '8'":                    {`["8"]`},
+	} {
+		if got, err := s.rows(statement); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s\n%v, %v; want %v", statement, got, err, want)
+		}
+	}
+}
+
 func quoted(ids []string) (rows []string) {
 	for _, id := range ids {
 		rows = append(rows, fmt.Sprintf("[%q]", id))

@@ -22,24 +22,50 @@ const (
 )
 
 // Select runs a statement over tables. It is a tables.Engine.
-func Select(ctx context.Context, statement string, all []*tables.Table, to tables.Answer) (err error) {
+func Select(ctx context.Context, statement string, all []*tables.Table, to tables.Answer) error {
+	// A hidden column is newer than its table. It must not capture a name, such as an alias in GROUP BY,
+	// in a statement that is valid without it.
+	if older, isMentioned := withoutHidden(all, statement); isMentioned {
+		first := &run{ctx: ctx, tables: older}
+		if err := first.execute(statement, to); first.prepared {
+			return err
+		}
+	}
+	return (&run{ctx: ctx, tables: all}).execute(statement, to)
+}
+
+// withoutHidden returns the tables without their hidden columns, and whether a statement may name one.
+func withoutHidden(all []*tables.Table, statement string) (older []*tables.Table, isMentioned bool) {
+	statement = strings.ToLower(statement)
+	for _, t := range all {
+		visible := *t
+		visible.Columns = slices.DeleteFunc(slices.Clone(t.Columns), func(c tables.Column) bool {
+			isMentioned = isMentioned || c.Hidden && strings.Contains(statement, c.Name)
+			return c.Hidden
+		})
+		older = append(older, &visible)
+	}
+	return older, isMentioned
+}
+
+func (r *run) execute(statement string, to tables.Answer) (err error) {
 	defer func() { // the engine panics when it is out of memory or corrupt
-		if r := recover(); r != nil {
-			err = refused("the statement was aborted: %v", r).WithHint("the statement may need more than %d MiB of memory; filter rows before sorting or joining them", maxMemory>>20)
+		if reason := recover(); reason != nil {
+			err = refused("the statement was aborted: %v", reason).WithHint("the statement may need more than %d MiB of memory; filter rows before sorting or joining them", maxMemory>>20)
 		}
 	}()
-	db, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(ctx, maxMemory), ":memory:")
+	db, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(r.ctx, maxMemory), ":memory:")
 	if err != nil {
 		return fmt.Errorf("cannot open SQL engine: %w", err)
 	}
 	defer db.Close()
-	run := &run{ctx: ctx, tables: all, collates: strings.Contains(strings.ToLower(statement), "collate")}
-	if err := run.prepare(db); err != nil {
+	r.collates = strings.Contains(strings.ToLower(statement), "collate")
+	if err := r.prepare(db); err != nil {
 		return fmt.Errorf("cannot configure SQL engine: %w", err)
 	}
-	err = run.statement(db, statement, to)
-	if run.failed != nil {
-		return run.failed // the table's original error
+	err = r.statement(db, statement, to)
+	if r.failed != nil {
+		return r.failed // the table's original error
 	}
 	return err
 }
@@ -52,6 +78,7 @@ type run struct {
 	denied bool  // the statement is not read-only
 
 	collates bool // the statement may have a COLLATE clause
+	prepared bool // the statement is valid
 }
 
 func (r *run) prepare(db *sqlite3.Conn) error {
@@ -87,7 +114,7 @@ func (r *run) statement(db *sqlite3.Conn, text string, to tables.Answer) error {
 	if err != nil {
 		return r.explain(err)
 	}
-	if s == nil {
+	if r.prepared = true; s == nil {
 		return refused("an SQL statement is required")
 	}
 	defer s.Close()
