@@ -124,6 +124,14 @@ func (c *change) saveIndexes(o *messages.Object, indexes []*messages.DeclaredInd
 	c.send(messages.GroupID(o.GetProcessor().Partition), m)
 }
 
+// resendIndexes sends a processor's indexes to a partition that may have lost changes. If there are
+// none, that drops those which the partition still has.
+func (c *change) resendIndexes(o *messages.Object) {
+	if FeatureLevel(c) >= messages.LevelIndexes && o.Status != Deleting {
+		c.send(messages.GroupID(o.GetProcessor().Partition), &messages.ConfigureIndexes{Processor: o.Id, Indexes: Indexes(c, o.Id)})
+	}
+}
+
 // removeClass deletes the state and the indexes of a class.
 func (c *change) removeClass(o *messages.Object, class string) {
 	c.saveIndexes(o, slices.DeleteFunc(Indexes(c, o.Id), func(d *messages.DeclaredIndex) bool { return d.Class == class }))

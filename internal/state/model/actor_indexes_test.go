@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -128,4 +129,18 @@ func TestClassKeepsALimitedNumberOfUnusedIndexes(t *testing.T) {
 			t.Fatalf("after %d deployments, the indexes are %v", i+1, indexes)
 		}
 	}
+}
+
+func TestRecoveryResendsIndexes(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexes)
+	w.reportsApp(w.indexedManifest("unique=email"))
+	w.acknowledge(messages.GroupID(w.processor("shop").GetProcessor().Partition))
+	w.wantIndexes("")
+	founder, over := nodeInfo("new", 1, 8), kv.NewOverlay(w.state)
+	founder.FeatureLevel = messages.LevelIndexes
+	if err := Continue(over, w.index+1, w.now, Successor{ID: "net2", Founder: founder, Again: true}); err != nil {
+		t.Fatal(err)
+	}
+	w.state.Commit(over)
+	w.wantIndexes("email!")
 }
