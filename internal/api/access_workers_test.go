@@ -68,6 +68,22 @@ func TestFunctionsRunWhatTheirOwnerOrPrivilegesAllow(t *testing.T) {
 	s.answers(token, "Tasks/Submit", emitOne, 403, "-p proc1")
 }
 
+func TestFunctionsSearchOnlyTheirOwnClasses(t *testing.T) {
+	s := access(t, nil)
+	s.Functions = s.functionsOf(messages.Kind_KIND_PROCESSOR)
+	s.addOtherTeam()
+	for _, p := range []string{"proc1", "other"} {
+		s.answers(tokenOf("admin"), "Objects/Create", `{"object": {"kind": "KIND_SOCKET", "name": "`+p+`.Cart.add", "socket": {"processor": "`+p+`", "queue": "q", "task": "Cart.add"}}}`, 200, "")
+	}
+	token, end := s.workerToken("")
+	defer end()
+	const search = `{"class": "%s.Cart", "where": {"attribute": "n"}}`
+	s.answers(token, "Actors/Find", fmt.Sprintf(search, "proc1"), 400, "has no index")
+	s.answers(token, "Actors/Find", fmt.Sprintf(search, "other"), 404, "")
+	s.answers(tokenOf("admin"), "Objects/Update", ofProc1("privileges", `["READ_SOCKET other"]`), 200, "")
+	s.answers(token, "Actors/Find", fmt.Sprintf(search, "other"), 400, "has no index")
+}
+
 func TestRepeatedKeyRevealsOnlyCallsThatTheSenderMayRead(t *testing.T) {
 	s := access(t, []string{"RUN_TASK"})
 	const request = `{"socket": "sample.emit_one", "data": "[1]", "id": "order-7"}`

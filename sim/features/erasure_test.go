@@ -16,6 +16,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/indexkey"
 	"github.com/elasticcode/flow/messages/mapkey"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/raftstore/residue"
@@ -25,7 +26,7 @@ import (
 const erasureApp = "testdata/erasure_shop.py"
 
 var erasedPlaces = strings.Fields(`argument result log blob child error edit item checkpoint cache key arrival step journal question answer
-	actor state map-key map-value notification tag workflow chunk batch`)
+	actor state index map-key map-value notification tag workflow chunk batch`)
 
 // A shopper is a customer of erasureApp.
 type shopper int
@@ -78,7 +79,7 @@ func (l *lab) shop(s shopper) (waiting string) {
 func (l *lab) wantMarkers(s shopper, want bool, places []string, nodes ...*chaos.Node) {
 	l.T.Helper()
 	encodedKey, _, _ := mapkey.Encode(s.json("map-key")) // the state has this form, and the log the plain one
-	placeOf := map[string]string{string(encodedKey): "map-key"}
+	placeOf := map[string]string{string(encodedKey): "map-key", string(indexkey.Encode([]byte(s.json("state")))): "index"}
 	for _, place := range places {
 		placeOf[s.marker(place)] = place
 	}
@@ -127,7 +128,7 @@ func TestErasureLeavesNoMarkerDespiteAKilledLeader(t *testing.T) {
 	refused(waiting+" (shop.fulfil) is running", erase...)
 	l.CLI("workflow", "answer", waiting, "approved", erased.json("answer"))
 	l.Ended(waiting, "finished")
-	l.wantMarkers(erased, true, erasedPlaces, nodes...)
+	l.wantMarkers(erased, true, slices.DeleteFunc(slices.Clone(erasedPlaces), func(place string) bool { return place == "index" }), nodes...) // entries are in no log, and still in memory
 
 	// The leader also serves the request, and dies as soon as the receipt exists.
 	victim := l.Node(l.Leader(1))

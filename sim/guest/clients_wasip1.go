@@ -47,6 +47,9 @@ func runClients() error {
 	for n := range l.flow.Importers {
 		wait.Go(func() { l.recoverActors(ctx, n) })
 	}
+	if l.flow.Indexes && !upgrading() {
+		wait.Go(func() { l.rebuildIndexes(ctx) })
+	}
 	for caller := range l.callers {
 		wait.Go(func() { l.call(ctx, caller) })
 	}

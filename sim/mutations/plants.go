@@ -227,6 +227,7 @@ func mutations() []mutation {
 		{bug: plant.KeyRecordLeaks, pkg: "sim", test: statefulWalk},
 
 		{bug: plant.ImportOverwrites, corpus: "imports.json"},
+		{bug: plant.StaleIndexEntry, corpus: "indexes.json"},
 		{bug: plant.OldVersionTakesOver, corpus: "external.json"},
 		{bug: plant.StaleManifestWins, pkg: "internal/state/model", test: "TestSocketsOfAServingAppMatchItsManifest"},
 		{bug: plant.CommitIgnoresParent, pkg: "internal/state/model", test: "TestConcurrentEditorsLoseNoCommit"},

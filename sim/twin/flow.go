@@ -37,6 +37,8 @@ type Flow struct {
 
 	Importers int `json:"importers,omitempty" yaml:"importers"` // the number of clients that export and import actors
 
+	Indexes bool `json:"indexes,omitempty" yaml:"indexes"` // the stateful actors have indexes, which a client rebuilds and searches
+
 	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
 
 	// Concurrency is the setting of that name for all code. Each node then runs calls on wide slots.
@@ -179,6 +181,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.Importers < 0 || f.Importers > f.Stateful {
 		return fmt.Errorf("invalid importers %d: must be from 0 to the number of stateful clients", f.Importers)
+	}
+	if f.Indexes && f.Stateful == 0 {
+		return fmt.Errorf("indexes need at least one stateful client")
 	}
 	if f.Stateful < 0 || f.Stateful > maxStateful {
 		return fmt.Errorf("invalid stateful %d: must be from 0 to %d", f.Stateful, maxStateful)

@@ -35,6 +35,19 @@ func statefulFlow() *Flow {
 	return f
 }
 
+// IndexedAttribute is an attribute that no method sets.
+const IndexedAttribute = "n"
+
+// declareIndexes indexes the actors by their balance and by IndexedAttribute. The default of the latter is
+// the commit, so each deployment rebuilds that index.
+func declareIndexes(functions []*messages.Function, commit string) {
+	for _, f := range functions {
+		if f.Kind.Method() {
+			f.Settings = []*messages.Setting{{Name: "index", Value: "balance," + IndexedAttribute}, {Name: "index_defaults", Value: fmt.Sprintf(`{%q:%q}`, IndexedAttribute, commit[len(commit)-6:])}}
+		}
+	}
+}
+
 // callContext is the last argument of a call that is not plain.
 type callContext struct {
 	Kind       string

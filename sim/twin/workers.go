@@ -22,7 +22,11 @@ const Commit = "5100000000000000000000000000000000000051"
 
 func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*messages.Function, error) {
 	if p.GetModule() == standin.Module {
-		return cmp.Or(p.GetCommit(), Commit), statefulFlow().signatures(), nil
+		commit, functions := cmp.Or(p.GetCommit(), Commit), statefulFlow().signatures()
+		if s.Flow.Indexes {
+			declareIndexes(functions, commit)
+		}
+		return commit, functions, nil
 	}
 	return Commit, s.Flow.signatures(), nil
 }

@@ -191,6 +191,29 @@ test("an actor's state is shown, and an edit cannot overwrite a newer state", as
   await visitor.done(page, /status of 400/);
 });
 
+test("actors are found by an indexed attribute", async () => {
+  for (const [id, sku] of [["kim", "yam"], ["lee", "ziti"], ["max", "yam"]]) await network.run("billing.Cart.add", JSON.stringify([id, sku]));
+  const page = await visit("actors?class=billing.Cart");
+  const shows = (ids: string) => until(`the table has ${ids}`, async () => (await page.locator("td.name").allTextContents()).join(" ") === ids);
+  const find = async (operator: string, value: string) => {
+    await page.getByLabel("Comparison").selectOption(operator);
+    await page.getByLabel("Value").fill(value);
+    await button(page, "Find").click();
+  };
+  await find("=", "yam");
+  await shows("kim max");
+  await find(">=", "y");
+  await shows("kim max lee");
+  await page.reload(); // the condition is in the URL
+  await shows("kim max lee");
+  await assertAccessible(page);
+  await find("=", "7");
+  await page.getByText("No actor matches").waitFor();
+  await button(page, "Clear").click();
+  await page.getByRole("link", { name: "ada", exact: true }).waitFor();
+  await visitor.done(page);
+});
+
 test("an actor's page lists its recent calls, and a timeline shows the actor's ID", async () => {
   const add = async (actor: unknown, sku: string) => (await network.run("billing.Cart.add", JSON.stringify([actor, sku]))).id;
   const [first, ofNumber] = [await add("bob", "tea"), await add(7, "tea")];

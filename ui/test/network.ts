@@ -95,12 +95,13 @@ def charge(customer: str, amount: int, currency: str = "EUR", tags: list[str] = 
     time.sleep(amount % 40 / 1000)
     return {"customer": customer, "amount": amount, "currency": currency, "tags": tags, "sent": send_receipt}
 
-@actor
+@actor(index=["last"])
 class Cart:
     def __init__(self):
         self.items = {}
 
     def add(self, sku: str, n: int = 1):
+        self.last = sku
         self.items[sku] = self.items.get(sku, 0) + n
         return self.items
 `,

@@ -19,18 +19,16 @@ type member struct {
 func TestActorsAreFoundByTheirIndexes(t *testing.T) {
 	t.Parallel()
 	const put, rank = flow.Method[member, none]("t.Member.put"), flow.Method[none, int]("t.Member.rank")
-	var client atomic.Pointer[flow.Client]
 	n, ctx := flowtest.Start(t,
 		flow.HandleMethod(put, func(m *member, _ *flow.Tx, to member) (none, error) { *m = to; return none{}, nil }, flow.Unique("email")),
 		flow.HandleMethod(rank, func(m *member, tx *flow.Tx, _ none) (rank int, _ error) {
-			for _, err := range flow.FindActors[member](tx, client.Load(), "t.Member", flow.Lookup{Field: "score", Start: m.Score}) {
+			for _, err := range flow.FindActors[member](tx, flow.ThisCall(tx).Client(), "t.Member", flow.Lookup{Field: "score", Start: m.Score}) {
 				if rank++; err != nil {
 					return 0, err
 				}
 			}
 			return rank, nil
 		}, flow.Index("score"))), t.Context()
-	client.Store(n.Client)
 	find := func(l flow.Lookup) (ids []string) {
 		for e, err := range flow.FindActors[member](ctx, n.Client, "t.Member", l) {
 			ids = append(ids, must(e, err).Key)

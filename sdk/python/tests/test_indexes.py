@@ -155,6 +155,13 @@ class OnANode(AnyLanguage, Deployed):
         self.flowcli("spawn", "-g", ".", "--prune")
         self.assertIn("indexes are: color\n", self.flowcli("ls", "actors", "boxes.Box", "--where", "n=2", fails=True))
 
+    def test_an_app_has_indexes(self):
+        self.commit({"bins.py": BOX % ("index=['color'], unique=['n']", "Color = Color.RED"), "pyproject.toml": '[tool.elasticcode]\napp = "bins"\n'})
+        self.flowcli("spawn", "-g", ".")
+        Actor("bins.Box", "a").put(1)
+        self.assertRaisesRegex(RemoteError, "unique attribute n", Actor("bins.Box", "b").put, 1)
+        self.assertEqual(self.found("bins.Box", "color=red"), ["a"])
+
     def test_sql_uses_indexes_and_tags(self):
         self.deploy("crates", "index=['color', 'n']", "str = ''")
         calls = [Actor("crates.Box", f"n{n}").put.options(tags={"a": "1", "odd": str(n % 2)}).submit(n) for n in (10, 9, 2**62 + 1)]
@@ -177,7 +184,8 @@ class BeforeAnUpgrade(Deployment):
     def test_indexes_are_refused(self):
         self.commit({"boxes.py": BOX % ("index=['n']", "str = ''")})
         self.assertIn("indexes need level 13", self.flowcli("spawn", "-g", ".", "-m", "boxes", fails=True))
-        self.assertIn("indexes need level 13", self.flowcli("spawn", "-g", ".", "--app", "boxes", "-n", "app", fails=True))
+        self.commit({"pyproject.toml": '[tool.elasticcode]\napp = "boxes"\n'})
+        self.assertIn("indexes need level 13", self.flowcli("spawn", "-g", ".", "-n", "app", fails=True))
 
 
 @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")

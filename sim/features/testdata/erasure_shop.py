@@ -69,7 +69,7 @@ async def fulfil(customer: int) -> None:
     await event("approved", question=_marker(customer, "question"))
 
 
-@actor(expire="90d")
+@actor(expire="90d", index=["note"])
 class Cart:
     note: str = ""
     lines: StoredMap[str, str]

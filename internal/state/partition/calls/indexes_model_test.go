@@ -117,7 +117,7 @@ func (m *indexModel) step() {
 		m.running = append(m.running, m.Invoke("add", m.actorID(), fmt.Sprint(m.calls))...)
 	case n < 26 && len(m.running) > 0:
 		m.complete()
-	case n < 30:
+	case n < 28:
 		m.Try(stateChange(m.actorID(), m.state()))
 	case n < 32:
 		m.importActor()
@@ -135,7 +135,10 @@ func (m *indexModel) step() {
 	}
 }
 
-func (m *indexModel) importActor() {}
+func (m *indexModel) importActor() {
+	reply := m.Do(importOf(m.Now*m.r.Int64N(2), imported(m.actorID(), m.state()))).Reply
+	m.coverage[reply.GetImported().Results[0].Outcome.String()]++
+}
 
 // scan returns the attributes of all actors.
 func (m *indexModel) scan() map[string]map[string]json.RawMessage {
@@ -197,7 +200,11 @@ func (m *indexModel) compareLookup(d *messages.DeclaredIndex, states map[string]
 
 func TestLookupsAgreeWithAScan(t *testing.T) {
 	coverage := map[string]int{}
-	for seed := range uint64(4) {
+	seeds := uint64(8)
+	if testing.Short() {
+		seeds = 2
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := indexWorld(t, runsAhead, func(c *messages.ConfigureSocket) { c.Expire = 1000 })
 			m := &indexModel{World: w, r: rand.New(rand.NewPCG(seed, 90)), left: map[string]string{}, coverage: coverage}
@@ -210,7 +217,7 @@ func TestLookupsAgreeWithAScan(t *testing.T) {
 			}
 		})
 	}
-	for _, event := range []string{"found", "building", "expired", "ran ahead", "not unique"} {
+	for _, event := range []string{"found", "building", "expired", "ran ahead", "not unique", "IMPORT_CREATED", "IMPORT_REPLACED", "IMPORT_NOT_UNIQUE"} {
 		if coverage[event] == 0 {
 			t.Errorf("no seed has the event %q: %v", event, coverage)
 		}
