@@ -1,7 +1,9 @@
 package api_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -26,17 +28,23 @@ func TestExpectedSocketAcceptsCallsOnlyByItsID(t *testing.T) {
 	id := member(s.answers(right, "Tasks/ExpectSocket", expectation("a.f"), 200, `"processor":"shop"`), "id")
 	s.answers(right, "Tasks/GetEdition", `{"socket": "`+id+`"}`, 200, `"projectEdition":3`)
 	call := member(s.answers(right, "Tasks/Submit", submission(id), 200, "queued"), "id")
-	s.answers(admin, "Tasks/Submit", submission("a.f"), 404, "no such socket")
-	s.answers(admin, "Tasks/Submit", `{"workflow": "{\"pipeline\": [\"a.f\"]}"}`, 404, "a.f")
+	s.answers(admin, "Tasks/Submit", submission("a.f"), 404, "no such socket; list them")
+	s.answers(admin, "Tasks/Submit", `{"workflow": "{\"pipeline\": [\"a.f\"]}"}`, 400, "no such socket")
 
 	s.answers(admin, "Tasks/ListCalls", `{"socket": "a.f"}`, 200, call)
 	s.answers(admin, "Tasks/Explain", `{"id": "`+call+`"}`, 200, "a version that declares socket a.f")
 	s.answers(admin, "Metrics/GetHealth", `{}`, 200, `"socket":"a.f","kind":"expected"`)
 	s.answers(admin, "Access/ListAudit", `{"name": "a.f"}`, 200, `"user":"right"`)
 
-	processor := member(s.answers(admin, "Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "shop", "object": {"processor": {}}, "fields": ["processor.wait_for_code"]}`, 200, ""), "id")
-	s.Must(messages.Meta, &messages.AbandonSockets{Processor: processor})
-	s.answers(admin, "Tasks/ListDead", `{"socket": "a.f"}`, 200, call)
+	var updated struct{ Object struct{ ID string } }
+	body := s.answers(admin, "Objects/Update", `{"kind": "KIND_PROCESSOR", "name": "shop", "object": {"processor": {}}, "fields": ["processor.wait_for_code"]}`, 200, "")
+	if err := json.Unmarshal([]byte(body), &updated); err != nil {
+		t.Fatal(err)
+	}
+	s.Must(messages.Meta, &messages.AbandonSockets{Processor: updated.Object.ID})
+	s.Eventually("the dead letter", func() bool {
+		return strings.Contains(s.answers(admin, "Tasks/ListDead", `{"socket": "a.f"}`, 200, ""), call)
+	})
 	s.answers(right, "Tasks/Submit", submission(id), 404, "")
 }
 
@@ -44,7 +52,7 @@ func TestExpectingASocketGrantsNoPermission(t *testing.T) {
 	s := withWaitingProcessor(t, "RUN_TASK shop")
 	right, admin := tokenOf("right"), tokenOf("admin")
 	id := member(s.answers(right, "Tasks/ExpectSocket", expectation("a.f"), 200, ""), "id")
-	s.answers(right, "Objects/Delete", `{"kind": "KIND_SOCKET", "name": "a.f", "force": true}`, 404, "")
+	s.answers(right, "Objects/Delete", `{"kind": "KIND_SOCKET", "name": "a.f", "force": true}`, 403, "DELETE_SOCKET")
 	s.answers(right, "Tasks/ExpectSocket", expectation("sample.fails"), 404, "no processor that you can call")
 	for _, token := range []string{"none", "other", "taken", "narrow-admin"} {
 		s.answers(tokenOf(token), "Tasks/Submit", submission(id), 404, "")

@@ -33,6 +33,8 @@ func TestCeleryGuideWorksAsShown(t *testing.T) {
 	wrapper := fmt.Sprintf("#!/bin/sh\ncase \"$*\" in *spawn*) set -- \"$@\" '%s';; esac\nexec ~/bin/flowcli \"$@\"\n", strings.Join(celery.SpawnFlags, "' '"))
 	chaos.Succeeds(t, os.WriteFile(filepath.Join(dir, "flowcli"), []byte(wrapper), 0o755))
 	shell.check(fmt.Sprintf("PATH=%q:%q:$PATH", dir, filepath.Dir(celery.Python)), "")
+	// Step 1 installs the package, whose metadata registers the broker's URL.
+	shell.check(fmt.Sprintf("flowcli sdk python %[1]q >/dev/null && python3 -m zipfile -e %[1]q/*.whl %[1]q && export PYTHONPATH=%[1]q", t.TempDir()), "")
 	shell.followPage("docs/guides/celery.md")
 }
 

@@ -87,7 +87,11 @@ func NotFound(view kv.View, op string, kind messages.Kind, name string) error {
 		return messages.Errorf(messages.Invalid, op, word, "a name is required")
 	}
 	err := messages.Errorf(messages.NotFound, op, word+" "+name, "no such %s", word)
-	if near := model.Nearest(view, kind, name); len(near) > 0 {
+	near := slices.DeleteFunc(model.Nearest(view, kind, name), func(other string) bool {
+		o, _ := model.Get(view, kind, other)
+		return model.IsExpected(view, o) // it cannot be called by its name, which may be misspelt too
+	})
+	if len(near) > 0 {
 		return rpc.WithSuggestion(err, near)
 	}
 	return err.WithHint("list them with `flowcli ls %s`", word)

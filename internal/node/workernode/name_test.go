@@ -30,3 +30,11 @@ func TestExternalNodePrintsOnlyTheNameThatTheNetworkGivesIt(t *testing.T) {
 		t.Errorf("got:\n%s\nwant:\n%s", &out, want)
 	}
 }
+
+func TestNodePrintsItsRequestedNameWithoutItsDirectory(t *testing.T) {
+	var out strings.Builder
+	w := &workerNode{config: config.Config{Announce: &out}, requested: "w1"}
+	if w.say("stopped"); out.String() != "node w1: stopped\n" {
+		t.Errorf("got %q", &out)
+	}
+}

@@ -28,6 +28,9 @@ func (w *world) waitForCode(processor string, d time.Duration) {
 func (w *world) startApp(processor, node, app string, functions ...string) {
 	w.t.Helper()
 	up, m := externalUp(node), w.manifest(2, functions...)
+	if app == messages.AppCelery {
+		m = celeryNode{tasks: functions}.manifest(w)
+	}
 	up.Node.FeatureLevel, up.Node.JoinToken, up.Node.External.App = messages.LevelExpectedSockets, id("join "+processor), app
 	w.do(up)
 	m.Revision = w.processor(processor).GetProcessor().AppRevision()
@@ -204,7 +207,7 @@ func TestExpectedSocketGoesToTheLongestPrefix(t *testing.T) {
 		{"billing", messages.AppDjango, "co.billing.pay", "co.tied.a"},
 		{"mail", messages.AppPython, "co.mail.send", "co.tied.b"},
 		{"idle", messages.AppPython, "co.mail.deep.f", "idle.f"},
-		{"tasks", messages.AppCelery, "celery.store.tasks.f", "co.mail.x"},
+		{"tasks", messages.AppCelery, "store.tasks.f"},
 		{"node", messages.AppNodeJS, "js.f"},
 	} {
 		w.do(processorToken(app[0]))
@@ -234,6 +237,7 @@ func TestExpectedSocketGoesToTheLongestPrefix(t *testing.T) {
 		{"new.f", "", "guest", ""},
 		{"guest.f", "", "guest", "guest guest.f"},
 		{"celery.store.models.g", "celery", "", "tasks store.models.g"},
+		{"celery.store.models.g", "", "tasks", ""},
 		{"celery.blog.g", "celery", "", ""},
 		{"celery.blog.g", "celery", "tasks", "tasks blog.g"},
 		{"celery.blog.g", "celery", "empty", "empty blog.g"},

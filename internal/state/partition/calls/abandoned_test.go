@@ -49,12 +49,12 @@ func TestCallIsReportedAfterItsSecondLoss(t *testing.T) {
 				t.Fatalf("at level %d, the activity is %v, want %d losses", level, a, want)
 			}
 		}
-		starts, session := w.Send("A", "a"), "s"
+		starts, session := w.Send("A", "a"), "a/1"
 		for i, losses := range want {
 			w.Do(&messages.EndSession{Session: session})
 			wantLosses(losses)
-			session = fmt.Sprint("s", i)
-			starts = w.Grant("a/1", session, 8)
+			session = fmt.Sprint("a/", i+2)
+			starts = w.Grant(session, "s", 8)
 			wantLosses(losses)
 		}
 		w.Answer(w.One(starts, "a"), messages.Outcome_OK)

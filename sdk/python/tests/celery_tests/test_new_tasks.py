@@ -57,12 +57,12 @@ def celery_tasks(*names):
 
 
 class Release:
-    """One release of an app, in its own folder."""
+    """One release of an app, in its own folder. An installed app is on the path instead."""
 
-    def __init__(self, app, label, source, *, table=False):
+    def __init__(self, app, label, source, *, table=False, installed=False):
         self.app, self.label, self.folder = app, label, running.node.directory / app / label
         self.folder.mkdir(parents=True)
-        (self.folder / f"{app}.py").write_text(source)
+        ((running.node.directory / "site" if installed else self.folder) / f"{app}.py").write_text(source)
         self.flags = [] if table else ["--celery", app]
         if table:
             (self.folder / "pyproject.toml").write_text(PROJECT.format(app))
@@ -118,17 +118,10 @@ class Unchanged(unittest.TestCase):
         self.assertEqual(output, ("False", ""))
 
 
-class Installed(unittest.TestCase):
-    def test_an_installed_app_needs_only_variables(self):
-        release = Release("vendor", "v1", celery_tasks("f"))
-        (release.folder / "vendor.py").rename(running.node.directory / "site/vendor.py")
-        self.assertEqual(release.start().run("print(f.delay(1).get(60))")[0], "['f', 1]")
-        self.assertEqual(release.run("f.delay(2)", CELERY_RESULT_BACKEND=""), ("", ""))  # no backend imports the package
-
-
 class NewTasks(unittest.TestCase):
     def test_celery_tasks_wait_for_their_release(self):
-        first = Release("store", "v1", celery_tasks("old")).start()
+        first = Release("store", "v1", celery_tasks("old"), installed=True).start()
+        self.assertEqual(first.run("old.delay(0)", CELERY_RESULT_BACKEND=""), ("", ""))  # only the URL names Flow
         self.assertEqual(first.run("print(old.delay(1).get(60))")[0], "['old', 1]")
         second = Release("store", "v2", celery_tasks("old", "new", "late"))
         self.assertIn("--wait-for-code", second.error_of("new.delay(1)"))
@@ -149,7 +142,7 @@ class NewTasks(unittest.TestCase):
         self.assertIn("--wait-for-code", str(letter))
         self.assertIn("waited too long", third.error_of("later.delay(5)"))
         third.start()
-        running.node.flowcli("dead", "redrive", letter["id"])
+        running.node.flowcli("dead", "redrive", letter["call"]["id"])
         self.assertEqual(third.run(f"print(app.AsyncResult({task_id!r}).get(60))")[0], "['later', 4]")
 
     def test_python_tasks_wait_in_their_edition(self):
