@@ -3,7 +3,6 @@ package api_test
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -42,9 +41,7 @@ func TestExpectedSocketAcceptsCallsOnlyByItsID(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Must(messages.Meta, &messages.AbandonSockets{Processor: updated.Object.ID})
-	s.Eventually("the dead letter", func() bool {
-		return strings.Contains(s.answers(admin, "Tasks/ListDead", `{"socket": "a.f"}`, 200, ""), call)
-	})
+	s.answers(admin, "Tasks/ListDead", `{"socket": "a.f"}`, 200, call)
 	s.answers(right, "Tasks/Submit", submission(id), 404, "")
 }
 
