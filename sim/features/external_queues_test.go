@@ -21,16 +21,17 @@ import (
 type celeryApp struct {
 	appImage
 	python, records string
+	packages        string // a folder with more Python packages
 }
 
-func (l *lab) celeryAppOf(folder, processor, python string) celeryApp {
-	records := filepath.Join(l.T.TempDir(), "records")
-	image := l.imageOf(folder, processor, "RECORDS="+records, "PYTHONDONTWRITEBYTECODE=1")
-	return celeryApp{image, python, records}
+func (l *lab) celeryAppOf(folder, processor string) celeryApp {
+	records, packages := filepath.Join(l.T.TempDir(), "records"), l.T.TempDir()
+	image := l.imageOf(folder, processor, "RECORDS="+records, "PYTHONPATH="+packages, "PYTHONDONTWRITEBYTECODE=1")
+	return celeryApp{image, installedCelery(l.T).Python, records, packages}
 }
 
 func (l *lab) queuesApp(processor string) celeryApp {
-	return l.celeryAppOf("external/queues", processor, installedCelery(l.T).Python)
+	return l.celeryAppOf("external/queues", processor)
 }
 
 // with returns the app with more variables.
@@ -51,7 +52,7 @@ func (a celeryApp) command(args ...string) *exec.Cmd {
 	sdk, err := filepath.Abs("../../sdk/python")
 	a.Must(err)
 	cmd := exec.CommandContext(a.T.Context(), a.python, args...)
-	cmd.Dir, cmd.Env = a.dir, slices.Concat(a.env, []string{"PYTHONPATH=" + sdk, "FLOW_API=" + strings.Join(a.Network.Addresses(), ",")})
+	cmd.Dir, cmd.Env = a.dir, slices.Concat(a.env, []string{"PYTHONPATH=" + sdk + ":" + a.packages, "FLOW_API=" + strings.Join(a.Network.Addresses(), ",")})
 	return cmd
 }
 

@@ -22,6 +22,17 @@ func (a celeryApp) next(folder string) celeryApp {
 	return a
 }
 
+// installDjango links Django into the image, because no environment has both it and Celery.
+func (a celeryApp) installDjango() {
+	for _, name := range []string{"django", "asgiref", "sqlparse"} {
+		found, _ := filepath.Glob(chaos.Installed(a.T, "python/lib/python*/site-packages/"+name)) // the pattern is valid
+		if len(found) == 0 {
+			a.T.Fatalf("%s is not installed; run make python-env", name)
+		}
+		a.Must(os.Symlink(found[0], filepath.Join(a.packages, name)))
+	}
+}
+
 // orderLoad publishes the tasks of orders until stop is called, which returns the number of orders.
 func (a celeryApp) orderLoad() (stop func() int) {
 	var stdout, stderr strings.Builder
@@ -52,7 +63,8 @@ func (a celeryApp) awaitRun(prefix, node string) {
 func TestDjangoAppGoesThroughThreeReleases(t *testing.T) {
 	t.Parallel()
 	l := newFleet(t, 3).lab
-	first := l.celeryAppOf("external/django", "shop", chaos.Installed(t, "python/bin/python3")).with("DJANGO_SETTINGS_MODULE=shop.settings")
+	first := l.celeryAppOf("external/django", "shop").with("DJANGO_SETTINGS_MODULE=shop.settings")
+	first.installDjango()
 	l.CLI("update", "processor", "shop", "--wait-for-code", "24h")
 	replace := func(old **appContainer, app celeryApp, name string, flags ...string) {
 		t.Helper()
