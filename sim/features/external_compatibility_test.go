@@ -97,10 +97,7 @@ func (l *lab) localProject(label, project, function string) *appContainer {
 	image := appImage{l, l.T.TempDir(), nil}
 	l.Must(os.WriteFile(filepath.Join(image.dir, "pyproject.toml"), fmt.Appendf(nil, "[project]\nname = %q\n", project), 0o644))
 	l.Must(os.WriteFile(filepath.Join(image.dir, "app.py"), fmt.Appendf(nil, "from elasticcode import task\n@task\ndef %s(): return %q\n", function, label), 0o644))
-	for _, name := range []string{"HOME", "XDG_RUNTIME_DIR"} {
-		image.env = append(image.env, name+"="+os.Getenv(name))
-	}
-	return image.release(label, "--app", "app", "--join", l.Network.Nodes[0].GossipAddress())
+	return image.release(label, "--app", "app", "--runtime", filepath.Join(l.Network.Dir, "run"))
 }
 
 func renamedCode(l *lab) {
