@@ -83,7 +83,7 @@ func showAudit(c *cli.CLI, found *messages.ListAuditResponse) error {
 	for _, r := range found.Changes {
 		from := r.Address
 		if r.Token != "" {
-			from += ", token " + r.Token
+			from = strings.TrimPrefix(from+", token "+r.Token, ", ") // a node's record has no address
 		}
 		rows = append(rows, []string{view.Clock(r.Time), cmp.Or(r.User, "(the network)"), auditAction(r), r.Name, fieldsAndCommit(r), from, r.Node})
 	}
