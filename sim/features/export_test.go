@@ -18,7 +18,7 @@ import (
 const exportShop = `
 from elasticcode import StoredMap, actor, readonly, this_call
 
-@actor(index=["owner"])
+@actor(unique=["owner"])
 class Cart:
     items: dict[str, int]
     owner: str = ""
@@ -97,8 +97,10 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 
 	fixed := now()
 	s.check("flowcli run shop.Cart.add 44 milk c44", "")
-	follow("Restore a class after a bad deploy", append(good, "2027-01-05 09:40", fixed)...)
-	s.check("flowcli run shop.Cart.show 43", "...{'tea': 1} [('tea', 1)] 150000...")
+	follow("Restore a class after a bad deploy", append(good, "2027-01-05 09:40", fixed,
+		"proc pause shop", "proc pause shop && flowcli run --no-wait shop.Cart.add 43 waited c43")...)
+	eventually("flowcli run shop.Cart.show 43 | grep -q waited")
+	s.check("flowcli run shop.Cart.show 43", "...{'tea': 1, 'waited': 1} [('tea', 1), ('waited', 1)] 150000...")
 	s.check("flowcli run shop.Cart.count 44", "2")
 
 	s.check("for id in 42 43; do flowcli run shop.receipt c$id --tag customer=$id >/dev/null; done", "")
@@ -111,6 +113,12 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	s.check("flowcli erase --class shop.Cart --where owner=c42 --reason T-1 --yes", "erased 0 calls and 1 actor")
 	s.check("flowcli import found; echo $?", "...pass --yes\n2")
 	s.check("flowcli import found --yes", "1 created, 0 replaced, 0 identical, 0 kept")
+
+	s.check(`printf '{"class":"shop.Cart","actor_id":"%s","state":{"owner":"%s"}}\n' 1 c42 2 new 3 new > owners.jsonl`, "")
+	for _, flag := range []string{"--dry-run", ""} {
+		s.check("flowcli import owners.jsonl "+flag+" 2>/dev/null | grep -c 'Cart/[13]: another actor has the same owner\\|1 created, .* 2 kept'", "3")
+	}
+	s.check("flowcli export --class shop.Cart --where owner=new --to new >/dev/null; cat new/actors.jsonl", `{"class":"shop.Cart","actor_id":"2","state":{"owner":"new"}}`)
 }
 
 // Each Box fills itself from a seed, and shows its typed values, its blob and its map.

@@ -22,6 +22,7 @@ import (
 type fakeNetwork struct {
 	written []string
 	erased  time.Time
+	indexes []*messages.IndexInfo
 	outcome func(id string) messages.ImportOutcome // by default, each actor is created
 }
 
@@ -40,6 +41,10 @@ func (n *fakeNetwork) Import(_ context.Context, m *messages.ImportRequest) (*mes
 		}
 	}
 	return response, nil
+}
+
+func (n *fakeNetwork) ListActors(context.Context, *messages.ListActorsRequest) (*messages.ListActorsResponse, error) {
+	return &messages.ListActorsResponse{Indexes: n.indexes}, nil
 }
 
 func (n *fakeNetwork) Upload(context.Context, []func() (io.ReadCloser, error)) ([]string, func(), error) {
@@ -197,6 +202,21 @@ func TestOnlyALaterErasureNeedsConfirmation(t *testing.T) {
 				t.Errorf("%s, erased at %v: %v, %v", path, erased, n.written, err)
 			}
 		}
+	}
+}
+
+func TestDryRunFindsUniqueValuesThatTheInputRepeats(t *testing.T) {
+	n := &fakeNetwork{indexes: []*messages.IndexInfo{{Attribute: "a", Unique: true, DefaultValue: "0"}, {Attribute: "b", Unique: true}, {Attribute: "c"}}}
+	var text, kept string
+	for id, state := range []string{
+		`{"a":1,"b":"x","c":1}`, `{"a":2,"b":"\u0078"}`, `{"a":2,"b":1,"c":1}`, `{"a": 1.0}`,
+		`{}`, `{"a":0,"b":""}`, `{"a":null,"b":""}`, `{"a":null}`,
+	} {
+		text += row(fmt.Sprint(id), `"state":`+state)
+	}
+	counts, err := importText(t, text, n, Options{DryRun: true, Kept: func(_, id string, r *messages.ImportResult) { kept += id + r.Attribute }})
+	if err != nil || counts != (Counts{Created: 6, Kept: 2}) || kept != "1b3a" {
+		t.Errorf("%+v, %v; kept %s", counts, err, kept)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 // Network is the destination of an import.
 type Network interface {
 	Import(context.Context, *messages.ImportRequest) (*messages.ImportResponse, error)
+	ListActors(context.Context, *messages.ListActorsRequest) (*messages.ListActorsResponse, error)
 	// Upload stores files as blobs, and returns their URLs. release deletes the uploads, also after an error.
 	Upload(ctx context.Context, files []func() (io.ReadCloser, error)) (urls []string, release func(), err error)
 }
@@ -38,8 +39,9 @@ type run struct {
 	id     string
 	counts Counts
 
-	batches  map[string]*batch // by class
-	deferred map[string]*batch // the actors to try again
+	batches  map[string]*batch  // by class
+	deferred map[string]*batch  // the actors to try again
+	claims   map[string]*claims // only in a dry run
 
 	// These fields describe the latest actor.
 	actor *line
@@ -49,7 +51,7 @@ type run struct {
 
 // Run checks all input, and then imports it. After an error, the counts have what is known to be imported.
 func (in *Input) Run(ctx context.Context, to Network, o Options) (Counts, error) {
-	r := &run{Input: in, Options: o, to: to, id: rand.Text()[:8], batches: map[string]*batch{}, deferred: map[string]*batch{}}
+	r := &run{Input: in, Options: o, to: to, id: rand.Text()[:8], batches: map[string]*batch{}, deferred: map[string]*batch{}, claims: map[string]*claims{}}
 	err := in.Check(ctx)
 	if err == nil {
 		err = r.checkClasses(ctx)
@@ -67,6 +69,11 @@ func (r *run) checkClasses(ctx context.Context) error {
 		response, err := r.to.Import(ctx, &messages.ImportRequest{Class: k.name, ReminderMethods: k.methods, ReplaceUntil: r.ReplaceUntil, DryRun: true})
 		if err != nil {
 			return err
+		}
+		if r.DryRun {
+			if r.claims[k.name], err = loadClaims(ctx, r.to, k.name); err != nil {
+				return err
+			}
 		}
 		erased = response.LastErasure
 		r.batches[k.name], r.deferred[k.name] = &batch{class: k.name}, &batch{class: k.name}
@@ -160,6 +167,11 @@ func (r *run) endActor(ctx context.Context) error {
 }
 
 func (r *run) count(l *line, result *messages.ImportResult) {
+	if r.DryRun && writes(result) {
+		if attribute := r.claims[l.class].take(l.actor.State); attribute != "" {
+			result = &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_NOT_UNIQUE, Attribute: attribute}
+		}
+	}
 	switch result.Outcome {
 	case messages.ImportOutcome_IMPORT_CREATED:
 		r.counts.Created++
