@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"encoding/base64"
+	"net/http"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -25,8 +26,13 @@ func (g *Guard) withRequester(ctx context.Context, request connect.AnyRequest) c
 	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsDeadLetters(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
 		return ctx
 	}
-	by := &messages.By{Address: hostOf(request.Peer().Addr)}
-	by.User, _ = rpc.Owner("", request.Header()) // an invalid name is rejected where it is used
+	return context.WithValue(ctx, byKey{}, g.requester(ctx, request.Peer(), request.Header()))
+}
+
+// requester describes the sender of a request that has been authorized.
+func (g *Guard) requester(ctx context.Context, peer connect.Peer, header http.Header) *messages.By {
+	by := &messages.By{Address: hostOf(peer.Addr)}
+	by.User, _ = rpc.Owner("", header) // an invalid name is rejected where it is used
 	if c := known(ctx); c != nil && c.token != "" {
 		by.Token, _ = splitToken(c.token)
 		if f := c.found.Load(); f != nil && f.who.token != nil {
@@ -37,7 +43,7 @@ func (g *Guard) withRequester(ctx context.Context, request connect.AnyRequest) c
 	if g.config.Name != nil {
 		by.Node = g.config.Name()
 	}
-	return context.WithValue(ctx, byKey{}, by)
+	return by
 }
 
 // as returns a context for a request whose sender has been identified.

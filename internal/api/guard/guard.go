@@ -220,7 +220,12 @@ func (g *Guard) WrapStreamingClient(next connect.StreamingClientFunc) connect.St
 // WrapStreamingHandler authorizes each message that a client sends.
 func (g *Guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		return next(ctx, &guarded{StreamingHandlerConn: conn, ctx: ctx, guard: g})
+		stream := &guarded{StreamingHandlerConn: conn, ctx: ctx, guard: g}
+		if conn.Spec().Procedure == messagesconnect.OperationsExportProcedure { // no other stream is audited
+			stream.by = new(messages.By)
+			ctx = context.WithValue(ctx, byKey{}, stream.by)
+		}
+		return next(ctx, stream)
 	}
 }
 
@@ -229,6 +234,7 @@ type guarded struct {
 	connect.StreamingHandlerConn
 	ctx   context.Context
 	guard *Guard
+	by    *messages.By // if not nil, it gets the sender once the request is authorized
 }
 
 func (c *guarded) Receive(into any) error {
@@ -239,6 +245,9 @@ func (c *guarded) Receive(into any) error {
 	procedure, before := c.Spec().Procedure, c.guard.now()
 	if err := c.guard.Allow(c.ctx, procedure, m); err != nil {
 		return err
+	}
+	if c.by != nil {
+		proto.Merge(c.by, c.guard.requester(c.ctx, c.Peer(), c.RequestHeader()))
 	}
 	if who := known(c.ctx); who != nil && c.Spec().StreamType == connect.StreamTypeServer {
 		rule, _ := access.Of(procedure)
