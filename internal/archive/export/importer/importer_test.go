@@ -108,6 +108,8 @@ func TestEditorsVariantsImportLikeACleanFile(t *testing.T) {
 		"UTF-16":          utf16,
 		"integer IDs":     strings.NewReplacer(`"7"`, "7", `"8"`, "8").Replace(clean),
 		"offset":          strings.Replace(clean, "T09:00:00Z", " 10:00:00+01:00", 1),
+		"strftime":        strings.Replace(clean, "T09:00:00Z", "T10:30:00+0130", 1),
+		"PostgreSQL":      strings.Replace(clean, "T09:00:00Z", " 08:00:00.000-01", 1),
 	} {
 		got := new(fakeNetwork)
 		if _, err := importText(t, text, got, Options{}); err != nil || fmt.Sprint(got.written) != fmt.Sprint(want.written) {

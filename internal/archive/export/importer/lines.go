@@ -139,10 +139,20 @@ func parseID(text json.RawMessage) (id string, err error) {
 	return id, nil
 }
 
+// parseTime accepts RFC 3339, and the shorter offsets that strftime and PostgreSQL write.
+func parseTime(text string) (t time.Time, err error) {
+	for _, zone := range [...]string{"Z07:00", "Z0700", "Z07"} {
+		if t, err = time.Parse("2006-01-02T15:04:05"+zone, strings.Replace(text, " ", "T", 1)); err == nil {
+			break
+		}
+	}
+	return t, err
+}
+
 func (l *line) setActor(f *fields) error {
 	l.actor = &messages.ImportedActor{ActorId: l.id, State: string(f.State)}
 	for _, r := range f.Reminders {
-		due, err := time.Parse(time.RFC3339, strings.Replace(r.Due, " ", "T", 1))
+		due, err := parseTime(r.Due)
 		if err != nil {
 			return fmt.Errorf(`"due" must be a time with a zone, such as "2027-01-06T09:00:00Z", not %.40q`, r.Due)
 		}
