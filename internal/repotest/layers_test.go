@@ -50,6 +50,7 @@ var layers = []layer{
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
 	{name: "client", folders: "client", imports: "messages goroutines discovery"},
+	{name: "api-tests", folders: "internal/api/integration", inTests: "messages kv plant goroutines records state blob formats query export services client"},
 
 	// These write and read backups.
 	{name: "archive", folders: "internal/archive", imports: "messages kv plant records blob"},

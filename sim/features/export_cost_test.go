@@ -63,7 +63,7 @@ func (l *lab) measure(meanwhile func(), args ...string) (c transferCost) {
 	return c
 }
 
-// TestCostOfImportsAndExports logs the figures of docs/performance.md. They are ratios within one run.
+// TestCostOfImportsAndExports logs their CPU time, memory and effect on methods, as ratios within one run.
 func TestCostOfImportsAndExports(t *testing.T) {
 	chaos.Long(t)
 	const methods = 2000

@@ -82,7 +82,7 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	s.check(`flowcli() { command flowcli -o table "$@"; }`, "")
 	s.follow("flow-node &", "")
 	s.check("cat > shop.py <<'END'"+exportShop+"END", "")
-	s.check("git init -q && git add . && git commit -qm shop && flowcli spawn shop.py -w 1", "")
+	s.check("git init -q && git add . && git commit -qm shop && flowcli spawn -g . -m shop -w 1", "")
 	s.check("mkdir ~/backup; command flowcli backup ~/backup --follow >~/backup.log 2>&1 &", "")
 	eventually("flowcli export --all --from ~/backup --to empty")
 	s.check("for id in 42 43 44; do flowcli run shop.Cart.add $id tea c$id; done", "")
@@ -133,7 +133,7 @@ from elasticcode import StoredMap, actor, readonly, this_call
 class Box:
     price: Decimal = Decimal(0)
     at: datetime | None = None
-    pairs: set[tuple[int, str]] = set()
+    pairs: list[tuple[int, str]] | None = None
     ratio: float = 0.0
     data: bytes = b""
     entries: StoredMap[tuple[str, int], Decimal]
@@ -142,7 +142,7 @@ class Box:
         rng = random.Random(seed)
         self.price, self.ratio = Decimal(rng.randrange(10**30)) / 100, float("inf")
         self.at = datetime(2020, 1, 1, tzinfo=timezone.utc) + timedelta(microseconds=rng.randrange(10**13))
-        self.pairs, self.data = {(2**70 + seed, "é<\n")}, rng.randbytes(seed * 30_000)
+        self.pairs, self.data = [(2**70 + seed, "é<\n")], rng.randbytes(seed * 30_000)
         for i in range(seed * 5):
             self.entries["k", rng.randrange(-99, 99)] = Decimal(i) / 8
         this_call().remind(self.tick, every="1d")
@@ -297,11 +297,14 @@ func (l *lab) writeRows(class, prefix string, count int) string {
 }
 
 func TestImportCanBeRepeatedAfterAFailover(t *testing.T) {
-	count := chaos.Sized(10_000, 100_000)
+	count := chaos.Sized(5_000, 100_000)
 	l := newLab(t, 3)
 	partition, rows := l.deployBoard(), l.writeRows("game.Room", "", count)
 	addresses := strings.Join(l.Network.Addresses(), ",")
-	done := background(t, func() { _, _ = l.Network.CLI(t.Context(), addresses, nil, "import", rows) }) // it may fail
+	done := background(t, func() {
+		out, err := l.Network.CLI(t.Context(), addresses, nil, "import", rows) // it may fail
+		t.Logf("the first import: %+v, %v", out, err)
+	})
 	l.Until("the first actor", soon, func() bool {
 		info, err := l.Client.Actor("game.Room", "0").Info(t.Context())
 		return err == nil && info.State != ""

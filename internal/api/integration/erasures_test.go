@@ -169,7 +169,7 @@ func TestTheAuditLogHasTheReasonButNoErasedID(t *testing.T) {
 func TestInvalidErasuresAreRefused(t *testing.T) {
 	erasing{apitest.Serve(t)}.expect("Tasks/Erase", customer42, 503, "upgrade required")
 	s := newErasing(t)
-	s.expect("Tasks/Erase", `{"reason": "r"}`, 400, "a call ID, a tag or an actor is required")
+	s.expect("Tasks/Erase", `{"reason": "r"}`, 400, "a call ID, a tag, an actor or a class is required")
 	s.expect("Tasks/Erase", `{"tag": "a=b", "reason": " "}`, 400, "a reason is required")
 	s.expect("Tasks/Erase", `{"tag": "a=b", "reason": "a\nb"}`, 400, "one line")
 	s.expect("Tasks/Erase", `{"tag": "a", "reason": "r"}`, 400, "tag")

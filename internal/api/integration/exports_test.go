@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -45,7 +46,7 @@ func newExporting(t *testing.T) exporting {
 		s.Server.Create(&messages.Object{Name: "shop." + f.Name, Kind: messages.Kind_KIND_SOCKET, Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "shop", Queue: "q", Function: f.Name}}})
 	}
 	s.Grant("shop", 1)
-	c, err := client.New(client.Options{Addresses: []string{s.URL}})
+	c, err := client.New(client.Options{Addresses: []string{s.URL}, User: "clerk"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,6 +119,8 @@ func (s exporting) wantImport(e exported, o importer.Options, want importer.Coun
 
 func sortedLines(text string) []string { return slices.Sorted(strings.Lines(text)) }
 
+func sameFile(a, b *fstest.MapFile) bool { return bytes.Equal(a.Data, b.Data) }
+
 // randomActors returns actors in the form that an export writes. The first has too many entries for one
 // request or one page.
 func randomActors(rng *rand.Rand, count int) exported {
@@ -136,7 +139,7 @@ func randomActors(rng *rand.Rand, count int) exported {
 		if rng.IntN(3) == 0 {
 			reminders = fmt.Sprintf(`,"reminders":[{"method":"put","due":"2999-01-06T09:00:00.00000%dZ"%s}]`, 1+rng.IntN(9), []string{"", `,"every_ms":1500`}[rng.IntN(2)])
 		}
-		if i > 0 && reminders != "" && rng.IntN(3) == 0 {
+		if i > 0 && reminders != "" && !strings.Contains(state, export.BlobsDir) && rng.IntN(3) == 0 {
 			state = ""
 		}
 		lines.WriteString(start + state + reminders + "}\n")
@@ -163,8 +166,13 @@ func TestExportAndImportGiveEqualActors(t *testing.T) {
 		s := newExporting(t)
 		s.wantImport(want, importer.Options{}, importer.Counts{Created: count})
 		got := s.export(&messages.ExportDataRequest{All: true})
-		if !slices.Equal(sortedLines(got.lines), sortedLines(want.lines)) || got.summary.Actors != count || len(got.files) != len(want.files) {
-			t.Fatalf("seed %d: the export differs from the import: %v", seed, got.summary)
+		for line := range strings.Lines(want.lines) {
+			if !strings.Contains(got.lines, line) {
+				t.Fatalf("seed %d: the export lacks %.300s", seed, line)
+			}
+		}
+		if len(got.lines) != len(want.lines) || got.summary.Actors != count || !maps.EqualFunc(got.files, want.files, sameFile) {
+			t.Fatalf("seed %d: the export differs from the import, which has %d blobs: %v", seed, len(want.files), got.summary)
 		}
 		s.wantImport(got, importer.Options{}, importer.Counts{Identical: count})
 		newExporting(t).wantImport(got, importer.Options{}, importer.Counts{Created: count})
@@ -311,6 +319,9 @@ func TestExportsAndImportsAreAuditedWithoutPersonalData(t *testing.T) {
 	var got []string
 	for _, r := range page.Changes {
 		got = append(got, fmt.Sprint(r.Verb, " ", r.Name, " ", r.Fields))
+		if r.User != "clerk" || r.Address == "" {
+			t.Errorf("the record does not name its sender: %v", r)
+		}
 	}
 	want := []string{"export flow [a tag and 1 actor]", "export shop [class shop.Cart]", "import shop [class Cart (import two) 1 created, 0 replaced]", "import shop [class Cart (import one) 2 created, 0 replaced]"}
 	if !slices.Equal(got, want) {
@@ -321,7 +332,7 @@ func TestExportsAndImportsAreAuditedWithoutPersonalData(t *testing.T) {
 func TestImportsNeedTheirFeatureLevel(t *testing.T) {
 	s := erasing{apitest.Serve(t)}
 	s.RaiseLevelTo(messages.LevelImports - 1)
-	s.expect("Operations/Import", `{"class": "shop.Cart"}`, 409, "needs level 13")
-	s.expect("Tasks/Erase", `{"class": "shop.Cart", "reason": "r"}`, 409, "needs level 13")
+	s.expect("Operations/Import", `{"class": "shop.Cart"}`, 400, "needs level 13")
+	s.expect("Tasks/Erase", `{"class": "shop.Cart", "reason": "r"}`, 400, "needs level 13")
 	s.expect("Tasks/Erase", `{"tag": "a=1", "reason": "r"}`, 200, "")
 }
