@@ -90,6 +90,8 @@ type importReport struct {
 	c      *cli.CLI
 	dryRun bool
 	kept   []document.Object // only for structured output
+
+	different bool // an actor was kept because it exists with other data
 }
 
 func (r *importReport) keep(class, id string, result *messages.ImportResult) {
@@ -99,6 +101,8 @@ func (r *importReport) keep(class, id string, result *messages.ImportResult) {
 		reason, text = "busy", fmt.Sprintf("a method has used it for %v", importer.BusyTimeout)
 	case messages.ImportOutcome_IMPORT_NOT_UNIQUE:
 		reason, text = "not_unique", "another actor has the same "+result.Attribute
+	default:
+		r.different = true
 	}
 	if r.c.Structured() {
 		r.kept = append(r.kept, document.Object{{Name: "class", Value: class}, {Name: "actor_id", Value: id}, {Name: "reason", Value: reason}, {Name: "attribute", Value: document.OrNull(result.Attribute)}})
@@ -123,6 +127,9 @@ func (r *importReport) finish(n importer.Counts) (err error) {
 	if err != nil || n.Kept == 0 {
 		return err
 	}
-	return messages.Errorf(messages.Conflict, "import", "", "%s could not be imported", view.Counted(n.Kept, "actor")).
-		WithHint("an existing actor is replaced only if it was last written before the time of --replace-until")
+	refusal := messages.Errorf(messages.Conflict, "import", "", "%s could not be imported", view.Counted(n.Kept, "actor"))
+	if r.different {
+		return refusal.WithHint("an existing actor is replaced only if it was last written before the time of --replace-until")
+	}
+	return refusal
 }
