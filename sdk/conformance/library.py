@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
 import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any
 
-from driver import HERE, Project, until
+from driver import HERE, WAIT, Project, until
 from elasticcode import Socket, testing
 from elasticcode._testing._node import _free_ports
 from elasticcode._transport import _client
 
 FLOWNODE = HERE.parent / "go/flownode"
-RUNNABLE = {"turn", "no_worker", "no_cpu", "starting", "building"}  # the causes of calls that start without a timer or a request
+ACTIVE = {"running", "leased", "turn", "no_worker", "no_cpu", "starting", "building"}  # the causes of calls that need no timer or request
 
 
 def build(folder: Path) -> Path:
@@ -36,12 +37,16 @@ class Program(Project):
 
     has_clock = False
     keeps_old_code = False
+    stop_signal = signal.SIGKILL
 
     def __init__(self, stack: contextlib.ExitStack, program: Path) -> None:
         self.language, self.program, self.releases = "go", program, 0
         self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="flownode-")))
         self.processes: list[subprocess.Popen[str]] = []
         self.open(stack)
+        if not self.has_clock:  # flowtest does this itself
+            for targets in ("*", "event:*"):  # functions answer the driver's calls
+                self.node.flowcli("add", "privilege", "-p", "go", "-n", "RUN_TASK", "--on", targets)
 
     @classmethod
     def supports(cls, case: dict[str, Any]) -> bool:
@@ -70,7 +75,7 @@ class Program(Project):
     def stop(self) -> None:
         while self.processes:
             with self.processes.pop() as process:
-                process.kill()
+                process.send_signal(self.stop_signal)
 
     def deploy(self, release: str) -> None:
         (self.folder / "release.txt").write_text(release)
@@ -84,7 +89,7 @@ class Program(Project):
     def advance(self, duration: int) -> None:
         def is_idle() -> bool:
             calls = _client.current().ask("Tasks/ListCalls", {"unfinished": True, "rows": 1000}).get("calls", ())
-            return not any(call["state"] == "running" or call.get("cause") in RUNNABLE for call in calls)
+            return not any(call.get("cause") in ACTIVE for call in calls)
 
         assert duration == 0
         until(is_idle)
@@ -97,6 +102,7 @@ class Embedded(Program):
 
 class External(Program):
     keeps_old_code = True
+    stop_signal = signal.SIGTERM  # after a kill, each takeover would wait for the lost node
 
     def open(self, stack: contextlib.ExitStack) -> None:
         self.node = stack.enter_context(testing.node())
@@ -110,7 +116,7 @@ class External(Program):
     def deploy(self, release: str) -> None:
         def serves() -> bool:
             call = Socket("go.echo").enqueue(0)
-            call.get()
+            call.get(WAIT)
             return bool(_client.current().ask("Tasks/GetCall", {"id": call.id})["commit"].startswith(f"r{self.releases}~"))
 
         super().deploy(release)

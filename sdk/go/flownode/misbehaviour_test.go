@@ -166,13 +166,14 @@ func TestBusyCallsDoNotAllStart(t *testing.T) {
 	}))
 	api := admin(t, n.Address())
 	batch := must(api.SubmitBatch(t.Context(), &messages.SubmitBatchRequest{Socket: string(Spin), Data: slices.Repeat([]string{"[]"}, calls)}))
-	last := must(messages.ParseCallID(batch.First)).At(calls - 1).String()
-	until(t, "the node returns the last call", func() bool {
-		return started.Load() == calls || strings.Contains(must(api.GetCall(t.Context(), last, false)).String(), "no CPU was free")
+	until(t, "the node returns a call", func() bool {
+		return started.Load() == calls || strings.Contains(must(api.ListCalls(t.Context(), &messages.ListCallsRequest{Rows: calls})).String(), "no CPU was free")
 	})
 	if n := started.Load(); n == calls {
 		t.Errorf("all %d calls have started", n)
 	}
 	done.Store(true)
-	equal(t, must(api.Result(t.Context(), last, time.Minute)).State, "finished")
+	for call, err := range api.Results(t.Context(), batch) {
+		equal(t, must(call, err).State, "finished")
+	}
 }

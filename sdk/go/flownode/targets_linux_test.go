@@ -106,7 +106,7 @@ func BenchmarkEmbedded(b *testing.B) {
 	defer server.signal(syscall.SIGTERM)
 	dir := b.TempDir()
 	must(0, os.WriteFile(dir+"/main.go", []byte(workerSource), 0o644))
-	deploy := exec.Command("sh", "-ec", `go mod init t; "$0" sdk go; git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; "$0" spawn -n t --app . --timeout 600`,
+	deploy := exec.Command("sh", "-ec", `go mod init t; "$0" sdk go; git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; "$0" spawn -g . -n t --app . --timeout 600`,
 		built(b, "flowcli"))
 	deploy.Dir, deploy.Env = dir, append(os.Environ(), "FLOW_API="+address(baseline.port))
 	if out, err := deploy.CombinedOutput(); err != nil {

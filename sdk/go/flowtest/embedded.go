@@ -38,7 +38,9 @@ func (n *Node) startEmbedded(dir string, handlers []flow.Handler) error {
 				n.t.Logf("flowtest: the node's log:\n%s", text)
 			}
 		})
-		return nil
+		// The processor has no owner, but its durable functions must be able to answer the test's calls.
+		return n.post("v1.Objects/Update", `{"kind":"KIND_PROCESSOR","name":"test","fields":["processor.privileges"],
+			"object":{"processor":{"privileges":["RUN_TASK","RUN_TASK event:*"]}}}`, new(any))
 	}
 }
 
