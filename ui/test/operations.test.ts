@@ -134,6 +134,7 @@ test("nodes and processors show labels, and explain unmet requirements", async (
   const page = await visitor.visit(`${network.url}/ui/code?name=films`);
   await page.getByText(text).waitFor();
   await page.getByRole("listitem").filter({ hasText: /^gpu=a100$/ }).waitFor();
+  await page.getByRole("button", { name: "All pages" }).click();
   await page.getByRole("link", { name: "Queues" }).click();
   await page.getByRole("row", { name: "films.say 1 5 bytes" }).waitFor();
   await page.goto(`${network.url}/ui/nodes`);

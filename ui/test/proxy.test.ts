@@ -94,6 +94,7 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
       const [sent] = await Promise.all([page.waitForResponse("**/flow.v1.Tasks/Submit"), page.getByRole("button", { name: "Run", exact: true }).click()]);
       await page.goto(`${url}/ui/calls/${((await sent.json()) as { id: string }).id}?tab=log`);
       await page.locator("main pre").getByText("through the proxy").waitFor();
+      await page.getByRole("button", { name: "All pages" }).click();
       await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Queues" }).click();
       assert.equal(page.url(), `${url}/ui/queues`);
       // The headless shell requests no icon, so check its address.

@@ -161,6 +161,7 @@ func (t *toolbox) await(ctx context.Context, m *mcp.CallToolRequest, call *messa
 func (t *toolbox) addActivity(call *messages.CallInfo) {
 	if latest := new(messages.CallInfo); t.ask("Tasks/GetCall", &messages.GetCallRequest{Id: call.Id, Progress: true, Inner: true}, latest) == nil {
 		call.Waiting, call.Awaits, call.Progress = latest.Waiting, latest.Awaits, latest.Progress
+		call.Attempts, call.Tries, call.Crashes, call.Lost = latest.Attempts, latest.Tries, latest.Crashes, latest.Lost
 	}
 }
 

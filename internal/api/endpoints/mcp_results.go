@@ -86,7 +86,7 @@ func unreadable(call *messages.CallInfo, err *apiError) *mcp.CallToolResult {
 
 // status describes what a call is doing or waiting for.
 func status(call *messages.CallInfo) string {
-	parts := []string{cmp.Or(call.Waiting, call.State)}
+	parts := []string{cmp.Or(call.WaitReason(), call.State)}
 	for _, awaited := range call.Awaits {
 		if !strings.Contains(call.Waiting, awaited.Event) {
 			parts = append(parts, "waiting for the event "+awaited.Event)

@@ -1,10 +1,10 @@
 import { useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { Awaited, CallInfo } from "../api/messages";
+import { runTimeOf } from "../common/call";
 import { ErrorMessage, State } from "../common/components";
 import { isJSON } from "../common/json";
 import { LongText, Text, Value } from "../common/text";
-import { between } from "../common/time";
 import { refresh } from "../live/live";
 import { useOnce } from "../live/query";
 import { href, Link } from "../router";
@@ -100,7 +100,7 @@ function ToolOutcome({ result: { part, step } }: { result: ToolResult }) {
   return (
     <>
       <State of={!part.error ? "finished" : step ? "failed" : "refused"} />
-      {data?.finished && <span className="muted">{between(data.started, data.finished)}</span>}
+      {data?.finished && <span className="muted">{runTimeOf(data)}</span>}
       <StepLink id={step} />
     </>
   );

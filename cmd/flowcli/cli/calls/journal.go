@@ -97,7 +97,7 @@ func journalSummary(c *cli.CLI, j *messages.Journal) error {
 		state += " after a cancellation"
 	}
 	if call.ResultSize > 0 {
-		result = fmt.Sprintf("%d bytes; flowcli task result prints it", call.ResultSize)
+		result = fmt.Sprintf(c.Say("%d bytes; flowcli call result prints it", "%d bytes; flowcli task result prints it"), call.ResultSize)
 	}
 	code := strings.Trim(view.ShortHash(j.Commit)+", "+j.Runtime, ", ")
 	waiting := c.Say(call.WaitReason(), call.Waiting)

@@ -141,7 +141,7 @@ func (w *Waiter) ofItsWorkflow(ctx context.Context) string {
 	if err != nil || its.Waiting == "" {
 		return ""
 	}
-	return "workflow " + its.Id + ": " + view.OneLine(its.Waiting)
+	return "workflow " + its.Id + ": " + view.OneLine(its.WaitReason())
 }
 
 func (w *Waiter) tellLacksSlot(ctx context.Context) {

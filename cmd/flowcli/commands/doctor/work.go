@@ -107,7 +107,7 @@ func fixOf(w *messages.SocketWarning) string {
 	case messages.WarningNodeLoss:
 		return "if it is the cause, run: flowcli call cancel " + w.Call
 	}
-	return "fix the cause, then run: flowcli retry -s " + w.Socket + " --state queued"
+	return "fix the cause, then run: flowcli rerun -s " + w.Socket + " --state queued"
 }
 
 // transferProblem returns why a sink or a source does not work, or "".

@@ -160,7 +160,7 @@ func (s *diagnosis) diagnoseWaiting() {
 		s.diagnoseCPUs()
 	case why.Cause == "retry":
 		s.reason = s.say("the oldest call failed and will be retried ", "the oldest failed, and is tried again ") + strings.TrimPrefix(why.Text, "retry ")
-		suggest("flowcli ls call " + why.Id)
+		suggest(s.say("flowcli call show ", "flowcli ls call ") + why.Id)
 	case why.Cause == "rate_limited" && p.Ratelimit != "":
 		suggest("flowcli update processor " + name + " --ratelimit 0")
 	case why.Cause == "rate_limited":
