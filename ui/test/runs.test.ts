@@ -116,7 +116,7 @@ test("a failed run opens on the step that failed it", async () => {
 });
 
 test("a run without failures has no attempts", async () => {
-  for (const [socket, data, row] of [["trips.book", '["Rome"]', /book car finished/], ["trips.quote", "[1]", /execution on alpha/]] as const) {
+  for (const [socket, data, row] of [["trips.book", '["Rome"]', /book car finished/], ["trips.quote", "[1]", /^execution on alpha/]] as const) {
     const page = await visit(`calls/${(await network.run(socket, data)).id}`);
     await page.getByRole("row", { name: row }).waitFor();
     assert.doesNotMatch(await page.locator("main").innerText(), /attempt/i);
