@@ -48,8 +48,9 @@ func (o *omission) skips(rec *call.Record) bool {
 	return o.skipped
 }
 
-// finish reports how far a page has read. If a list of roots has stopped within consecutive calls of
-// one run, finish moves the cursor past them, so that a large fan-out costs only one page.
+// finish reports how far a page has read. If a list of roots has stopped within a batch of child
+// calls, finish moves the cursor past it. It cannot skip the run's other calls, because calls without a
+// parent can share a tracking ID.
 func (o *omission) finish(view kv.View, page *messages.CallPage) {
 	page.Reached = o.received
 	if page.Next == nil || !o.skipped || !o.q.Roots || o.q.Sight != nil {

@@ -51,17 +51,15 @@ func TestListsCanSkipStepsAndOtherChildren(t *testing.T) {
 	want(t, "found without steps", len(found.Calls), 3)
 }
 
-func TestListOfRootsJumpsOverAFanOut(t *testing.T) {
+func TestListOfRootsJumpsOverABatchOfChildren(t *testing.T) {
 	w := stepWorld(t)
 	w.Socket("B")
 	root := EnqueueOf("B", "root")
 	root.Tracking = ID("chosen").Bytes()
 	w.Do(root)
-	for n := range 4 {
-		children := BatchOf("A", fmt.Sprint("children", n), 1000)
-		children.Parent, children.Tracking = root.Id, root.Tracking
-		w.Do(children)
-	}
+	children := BatchOf("A", "children", 4000)
+	children.Parent, children.Tracking = root.Id, root.Tracking
+	w.Do(children)
 	w.Send("F", "later")
 	for ascend, order := range map[bool]string{false: "[F B]", true: "[B F]"} {
 		got, pages := w.listAll(&messages.ListCallsRequest{Roots: true, Ascend: ascend})
