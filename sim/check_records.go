@@ -76,8 +76,9 @@ func checkRecords(all []*replayed, h History) (broken []Violation) {
 		return slices.ContainsFunc(asked, func(w audit.Workflow) bool { return w.ID == id })
 	})
 	stateful, caused := checkStateful(all, plan, h)
-	broken = append(broken, stateful...)
-	for _, text := range audit.Check(plan, append(own, caused...), r) {
+	repaired, ordered := checkOrders(r.Calls, h, at)
+	broken = slices.Concat(broken, stateful, repaired)
+	for _, text := range audit.Check(plan, slices.Concat(own, caused, ordered), r) {
 		broken = append(broken, Violation{promiseRecords, at, text})
 	}
 	for _, text := range audit.Workflows(asked, append(workflows, r.Calls...)) {

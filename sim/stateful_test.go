@@ -96,6 +96,10 @@ type walkClient struct {
 }
 
 func newStatefulWalk(t *testing.T, seed uint64, counts map[string]int) *statefulWalk {
+	return newWalk(t, seed, counts, standin.Sockets())
+}
+
+func newWalk(t *testing.T, seed uint64, counts map[string]int, sockets []standin.Socket) *statefulWalk {
 	w := &statefulWalk{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 36)), now: epoch / 1000, counts: counts}
 	w.crashes = []int{0, 3, 25}[w.rng.IntN(3)]
 	for range walkClients {
@@ -110,7 +114,7 @@ func newStatefulWalk(t *testing.T, seed uint64, counts map[string]int) *stateful
 		w.do(p, &messages.SetFeatureLevel{Level: messages.FeatureLevel})
 		w.deploy(p)
 	}
-	for _, s := range standin.Sockets() {
+	for _, s := range sockets {
 		w.configure(s)
 	}
 	return w
@@ -223,31 +227,39 @@ func (w *statefulWalk) count(what string, happened bool) {
 // run performs random steps until nothing is left to do. It reports whether that happened.
 func (w *statefulWalk) run() bool {
 	for range maxWalkSteps {
-		w.now += w.rng.Int64N(1000)
-		p := w.sides[w.rng.IntN(len(w.sides))]
-		switch n := w.rng.IntN(1000); {
-		case n < 3 && w.crashes > 0: // the workers survive, and still report their attempts
-			w.do(p, &messages.EndSession{Session: p.session()})
-			p.boot++
-			for i := range p.slots {
-				w.grant(p, strconv.Itoa(i))
-			}
-		case n < 250:
-			w.act(w.clients[w.rng.IntN(len(w.clients))])
-		case n < 350:
-			w.carry(p)
-		case n < 450:
-			if at, ok := partition.NextTimer(p.state); ok && at <= w.now {
-				w.do(p, &messages.Tick{})
-			}
-		case n < 750:
-			w.work(p, p.slots[w.rng.IntN(len(p.slots))])
-		case n < 752 && p.canary.GetShare() > 0 && slices.ContainsFunc(partition.CanaryCounts(p.state, p.processor, 0).Functions, hasOutcomes):
-			w.decideCanary(p)
-		case n < 950:
-		case w.idle() && !w.resumeStalled() && !w.skipAhead():
+		if w.step() {
 			return true
 		}
+	}
+	return false
+}
+
+// step performs a random step, and reports whether nothing is left to do.
+func (w *statefulWalk) step() bool {
+	w.now += w.rng.Int64N(1000)
+	p := w.sides[w.rng.IntN(len(w.sides))]
+	switch n := w.rng.IntN(1000); {
+	case n < 3 && w.crashes > 0: // the workers survive, and still report their attempts
+		w.do(p, &messages.EndSession{Session: p.session()})
+		p.boot++
+		for i := range p.slots {
+			w.grant(p, strconv.Itoa(i))
+		}
+	case n < 250:
+		w.act(w.clients[w.rng.IntN(len(w.clients))])
+	case n < 350:
+		w.carry(p)
+	case n < 450:
+		if at, ok := partition.NextTimer(p.state); ok && at <= w.now {
+			w.do(p, &messages.Tick{})
+		}
+	case n < 750:
+		w.work(p, p.slots[w.rng.IntN(len(p.slots))])
+	case n < 752 && p.canary.GetShare() > 0 && slices.ContainsFunc(partition.CanaryCounts(p.state, p.processor, 0).Functions, hasOutcomes):
+		w.decideCanary(p)
+	case n < 950:
+	case w.idle() && !w.resumeStalled() && !w.skipAhead():
+		return true
 	}
 	return false
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/standin"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -63,6 +64,9 @@ func runClients() error {
 	}
 	if l.flow.Stateful > 0 {
 		wait.Go(func() { l.stateful(ctx) })
+	}
+	if l.flow.Repairers > 0 {
+		wait.Go(func() { l.repairOrders(ctx) })
 	}
 	if twin.UsesBlobs() {
 		wait.Go(func() { l.churn(ctx) })
@@ -162,7 +166,10 @@ func (l load) objects() []*messages.Object {
 			Type: p.Type, Source: p.From, Target: p.To, Argument: p.Argument, Queue: queue}}})
 	}
 	if l.flow.Stateful > 0 && !upgrading() {
-		all = append(all, statefulObjects()...)
+		all = append(all, statefulObjects(standin.Sockets())...)
+	}
+	if l.flow.Repairers > 0 {
+		all = append(all, statefulObjects(standin.OrderSockets())...)
 	}
 	if !upgrading() { // the older release rejects the field, and spreads processors anyway
 		spreadProcessors(all)

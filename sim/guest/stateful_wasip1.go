@@ -30,13 +30,13 @@ const (
 // upgrading reports whether the nodes start at an earlier feature level.
 func upgrading() bool { return os.Getenv("SIM_UPGRADES") != "" }
 
-// statefulObjects returns the processors, sockets and plugs of package standin.
-func statefulObjects() (all []*messages.Object) {
+// statefulObjects returns the processors of package standin, with some of its sockets and their plugs.
+func statefulObjects(sockets []standin.Socket) (all []*messages.Object) {
 	for _, name := range standin.Processors {
 		all = append(all, &messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Name: name, Spec: &messages.Object_Processor{Processor: &messages.Processor{
 			Gitrepo: "https://example.org/code.git", Module: standin.Module, Concurrency: standin.Slots, Retries: 1, Retrydelay: 20, Timelimit: 2000}}})
 	}
-	for _, s := range standin.Sockets() { // the target of the plugs comes first
+	for _, s := range sockets { // the target of the plugs comes first
 		k := s.Keys
 		all = append(all, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: s.Name, Spec: &messages.Object_Socket{Socket: &messages.Socket{
 			Processor: s.Processor(), Queue: queue, Function: s.Function, Per: k.GetPer(), KeyConcurrency: k.GetConcurrency(), KeyRate: k.GetRate(),
@@ -79,7 +79,7 @@ func (l load) stateful(ctx context.Context) {
 // createAfterUpgrade creates the objects once the feature level allows them. It reports whether that
 // happened while there was time for calls.
 func (l load) createAfterUpgrade(ctx context.Context, c *client.Client) bool {
-	for objects := statefulObjects(); len(objects) > 0; {
+	for objects := statefulObjects(standin.Sockets()); len(objects) > 0; {
 		if time.Now().After(l.until) {
 			return false
 		}

@@ -104,6 +104,7 @@ const (
 
 	workflowWalk = "TestWorkflowResultsMatchTheirSteps"
 	statefulWalk = "TestStatefulCallsKeepTheirGuarantees"
+	orderWalk    = "TestRepeatedRepairsChargeEachOrderOnce"
 	metricsWalk  = "TestMetricRowsSumToTheCompletions"
 
 	socketSinkWalk = "TestSocketSinkMakesOneCallForEachMatchingEnd"
@@ -225,6 +226,8 @@ func mutations() []mutation {
 		{bug: plant.FollowerFiresPlugs, pkg: "sim", test: statefulWalk},
 		{bug: plant.CheckpointBeforeItem, pkg: "sim", test: statefulWalk},
 		{bug: plant.KeyRecordLeaks, pkg: "sim", test: statefulWalk},
+		{bug: plant.RepairIgnoresCode, pkg: "sim", test: orderWalk},
+		{bug: plant.KeyIgnoresRepair, pkg: "sim", test: orderWalk},
 
 		{bug: plant.ImportOverwrites, corpus: "imports.json"},
 		{bug: plant.StaleIndexEntry, corpus: "indexes.json"},

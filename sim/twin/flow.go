@@ -39,6 +39,10 @@ type Flow struct {
 
 	Indexes bool `json:"indexes,omitempty" yaml:"indexes"` // the stateful actors have indexes, which a client rebuilds and searches
 
+	// Repairers is the number of operators that repair orders after bad releases. The checkers of stateful
+	// clients do not follow rewinds, so a flow cannot have both.
+	Repairers int `json:"repairers,omitempty" yaml:"repairers"`
+
 	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
 
 	// Concurrency is the setting of that name for all code. Each node then runs calls on wide slots.
@@ -188,6 +192,9 @@ func (f *Flow) Validate() error {
 	if f.Stateful < 0 || f.Stateful > maxStateful {
 		return fmt.Errorf("invalid stateful %d: must be from 0 to %d", f.Stateful, maxStateful)
 	}
+	if f.Repairers < 0 || f.Repairers > maxStateful || f.Repairers > 0 && f.Stateful > 0 {
+		return fmt.Errorf("invalid repairers %d: must be from 0 to %d, and cannot be used with stateful", f.Repairers, maxStateful)
+	}
 	if f.CPUs < 0 || f.CPUs > maxParts {
 		return fmt.Errorf("invalid cpus %d: must be from 1 to %d", f.CPUs, maxParts)
 	}
@@ -208,8 +215,8 @@ func (f *Flow) Validate() error {
 		if p.Name == "" || p.Concurrency < 1 {
 			return fmt.Errorf("processor %q must have a name and a concurrency of at least 1", p.Name)
 		}
-		if f.Stateful > 0 && slices.Contains(standin.Processors, p.Name) {
-			return &Mistake{p.Name, fmt.Sprintf("processor name %q is reserved when stateful is set", p.Name)}
+		if f.usesStandin() && slices.Contains(standin.Processors, p.Name) {
+			return &Mistake{p.Name, fmt.Sprintf("processor name %q is reserved when stateful or repairers is set", p.Name)}
 		}
 		processors[p.Name] = true
 	}
@@ -339,12 +346,15 @@ func (f *Flow) Result(socket string, arguments ...string) string {
 	return ""
 }
 
+// usesStandin reports whether the network has the processors of package standin.
+func (f *Flow) usesStandin() bool { return f.Stateful > 0 || f.Repairers > 0 }
+
 // Slots is how many CPU slots the processors want.
 func (f *Flow) Slots() (n int) {
 	for _, p := range f.Processors {
 		n += int(p.Concurrency)
 	}
-	if f.Stateful > 0 {
+	if f.usesStandin() {
 		n += len(standin.Processors) * standin.Slots
 	}
 	return n
@@ -353,7 +363,7 @@ func (f *Flow) Slots() (n int) {
 // SharedCalls returns how many calls one node may run on the wide slots of all processors.
 func (f *Flow) SharedCalls() int {
 	processors := len(f.Processors)
-	if f.Stateful > 0 {
+	if f.usesStandin() {
 		processors += len(standin.Processors)
 	}
 	return processors * f.Concurrency
