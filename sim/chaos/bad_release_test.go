@@ -66,9 +66,10 @@ type externalShop struct {
 func (s *externalShop) roll(label string) {
 	port, err := testports.Reserve(loopback)
 	s.Must(err)
-	node := exec.CommandContext(s.T.Context(), filepath.Join(s.Network.Bin, "node"), "worker", "--app=shop", "--cpus=4", "--release", label, fmt.Sprint("--port=", port))
+	node := exec.CommandContext(s.T.Context(), filepath.Join(s.Network.Bin, "node"), "worker", "--cpus=4", "--release", label, fmt.Sprint("--port=", port))
 	node.Dir = s.T.TempDir()
 	s.Must(os.WriteFile(filepath.Join(node.Dir, "shop.py"), []byte(pricedOrders), 0o600))
+	s.Must(os.WriteFile(filepath.Join(node.Dir, "pyproject.toml"), []byte("[tool.elasticcode]\napp = \"shop\"\nedition = 3\n"), 0o600))
 	node.Env = append(os.Environ(), "TMPDIR="+s.T.TempDir(), "FLOW_API=http://"+strings.Join(s.Network.Addresses(), ",http://"),
 		"FLOW_WORKER_TOKEN="+s.token, "RELEASE="+label, "CHARGES="+s.charges)
 	node.Stdout, node.Stderr = s.T.Output(), s.T.Output()
@@ -123,7 +124,7 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	s, damaged := &externalShop{Lab: NewLab(t, w, ""), charges: filepath.Join(t.TempDir(), "charges"), stop: func() {}}, Sized(40, 2000)
 	good, steps := damaged/10, runbook(t, "trouble.md#A step ran with a bug")
 	s.Until("the feature level to rise", Soon, func() bool { return s.Level() >= messages.LevelBulkRepair })
-	s.token = s.CLI("add", "join-token", "shop", "--processor", "shop")
+	s.token = strings.TrimSpace(s.CLI("add", "join-token", "shop", "--processor", "shop"))
 	first := make([]string, good+damaged)
 	remember := func(n int, id string) error { first[n] = id; return nil }
 	pay := func(n int, id string) error {
@@ -143,13 +144,14 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	s.eachOrder(good, len(first), remember)
 	await(good+damaged/2, damaged/2)
 
-	hasWords(t, typeAll(t, w, steps[:2]), "1.4~")
+	hasWords(t, typeAll(t, w, steps[:2]), "1.4")
 	s.Must(pay(good, first[good])) // its charge of 1 cent waits in the paused socket
 	await(good+damaged/2-1, damaged/2)
 	s.roll("1.5")
 	hasWords(t, s.CLI("workflow", "upgrade", "-s", "shop.order", "--ran", "shop.price=1.4", "--dry-run"), "needs --from shop.reserve")
 	hasWords(t, typeIn(t, w, steps[2]), fmt.Sprintf("%d calls would be rewound and %[1]d rerun", damaged/2))
 
+	s.AwaitReady()
 	s.CLI("proc", "pause", "shop") // so that no rewind can complete before the failover
 	s.AwaitProcessor("shop", "paused")
 	interrupted, _ := s.shell(steps[3])
@@ -170,6 +172,9 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	s.Must(repeated.Wait())
 	hasWords(t, out.String(), fmt.Sprintf("0 calls rewound and 0 rerun, which repeats 0 child calls. Skipped: %d already rerun.", damaged/2))
 	hasWords(t, typeAll(t, w, steps[4:]), "(ran shop.price=1.4, from shop.reserve)")
+	for _, record := range []string{"calls_paused=true", "calls_paused=false", "requested_status=paused", "requested_status=running"} {
+		hasWords(t, s.CLI("ls", "audit"), record)
+	}
 
 	last := slices.Clone(first)
 	s.eachOrder(0, len(first), func(n int, id string) error {
@@ -184,7 +189,7 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	for n, id := range last {
 		s.WantText(fmt.Sprint("the price of order ", n), s.Ended(id, "finished").GetResult(), "100")
 	}
-	s.WantText("the result by key", s.CLI("call", "result", "-s", "shop.order", fmt.Sprint("order-", good+1)), "100")
+	s.WantText("the result by key", strings.TrimSpace(s.CLI("call", "result", "-s", "shop.order", fmt.Sprint("order-", good+1))), "100")
 	s.WantText("the reservations", fmt.Sprint(s.total(&messages.ListCallsRequest{Socket: "shop.reserve"})), fmt.Sprint(good+2*damaged))
 	charges, err := os.ReadFile(s.charges)
 	s.Must(err)

@@ -32,10 +32,10 @@ type screenedShop struct {
 	repository string
 }
 
-func newScreenedShop(t *testing.T) screenedShop {
+func newScreenedShop(t *testing.T, level uint32) screenedShop {
 	w, _ := StartNetwork(t, 1)
 	l := NewLab(t, w, "")
-	l.Until("the feature level to rise", Soon, func() bool { return l.Level() >= messages.LevelRewind })
+	l.Until("the feature level to rise", Soon, func() bool { return l.Level() >= level })
 	s := screenedShop{l, l.NewRepository("README", "")}
 	s.deploy("False")
 	return s
@@ -46,8 +46,12 @@ func (s screenedShop) deploy(condition string) {
 	s.CLI("spawn", "-g", s.repository, "-m", "shop")
 }
 
+func (s screenedShop) submit(args ...string) string {
+	return strings.TrimSpace(s.CLI(append([]string{"run", "shop.order", "--no-wait"}, args...)...))
+}
+
 func (s screenedShop) waiting(args ...string) string {
-	id := s.CLI(append([]string{"run", "shop.order", "--no-wait"}, args...)...)
+	id := s.submit(args...)
 	s.Until("the order to wait", Soon, func() bool { return len(s.Call(id).Awaits) > 0 })
 	return id
 }
@@ -63,7 +67,7 @@ func (s screenedShop) pays(id, result string) {
 }
 
 func TestCheckSaysWhenAPatchCanBeRemoved(t *testing.T) {
-	s := newScreenedShop(t)
+	s := newScreenedShop(t, messages.LevelPatches)
 	before := s.waiting()
 	s.deploy(`elasticcode.patched("fraud-check")`)
 	after, later := s.waiting(), s.waiting()
@@ -84,8 +88,8 @@ func TestCheckSaysWhenAPatchCanBeRemoved(t *testing.T) {
 
 // The test also passes with the programs of release 0.4.0 in NEW_BIN.
 func TestProgramsWithoutPatchesOrRepairsKeepWorking(t *testing.T) {
-	s := newScreenedShop(t)
-	waiting, failed := s.waiting(), s.waiting("-d", "true", "--id", "order-7")
+	s := newScreenedShop(t, messages.LevelRewind)
+	waiting, failed := s.waiting(), s.waiting("true", "--id", "order-7")
 	s.deploy("not True")
 	if out := s.check(""); strings.Contains(out, "note") {
 		t.Errorf("the check has notes:\n%s", out)
@@ -103,6 +107,6 @@ func TestProgramsWithoutPatchesOrRepairsKeepWorking(t *testing.T) {
 	}
 	s.WantCalls("shop.order", 2+len(reruns))
 	s.WantText("the number of reruns", fmt.Sprint(len(reruns)), "2")
-	s.WantText("the call of the key", s.CLI("run", "shop.order", "--no-wait", "-d", "true", "--id", "order-7"), failed)
+	s.WantText("the call of the key", s.submit("true", "--id", "order-7"), failed)
 	hasWords(t, s.CLI("call", "show", "-s", "shop.order", "order-7"), failed)
 }

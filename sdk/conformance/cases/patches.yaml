@@ -1,18 +1,5 @@
-a new call takes the new branch through crashes:
-  do:
-    - {redeploy: patched}
-    - {call: screen, with: $log}
-    - {advance: 0}
-    - kill
-    - {answer: paid}
-    - {advance: 0}
-    - kill
-    - {answer: ship}
-    - {result: [true, true]}
-    - {effects: [screened, shipped]}
-    - {redeploy: first}
-
-one build serves calls from before and after a patch:
+# One case covers the whole life of a patch, because each deployment builds the project.
+one build serves calls from before and after a patch, and removing it stalls none:
   do:
     - {call: screen, with: $log, as: past}
     - {answer: paid, of: past}
@@ -23,31 +10,26 @@ one build serves calls from before and after a patch:
     - {upgrade: before}
     - {answer: paid, of: before}
     - {effects: [screened]}
+    - {call: screen, with: $log}
+    - {advance: 0}
+    - kill
+    - {answer: paid}
+    - {effects: [screened, screened]}
     - {advance: 0}
     - kill
     - {answer: ship, of: past}
     - {result: [false, false], of: past}
     - {answer: ship, of: before}
     - {result: [true, true], of: before}
-    - {effects: [screened, shipped, shipped]}
-    - {redeploy: first}
-
-removing a patch stalls no call on its new branch:
-  do:
-    - {redeploy: patched}
-    - {call: screen, with: $log}
-    - {answer: paid}
-    - {effects: [screened]}
-    - {advance: 0}
     - {redeploy: removed}
     - {upgrade: main}
     - kill
     - {answer: ship}
     - {result: [true, true]}
-    - {effects: [screened, shipped]}
+    - {effects: [screened, screened, shipped, shipped, shipped]}
     - {redeploy: first}
 
 a step cannot use a patch:
   do:
     - {call: patch_in_step}
-    - {by_language: {python: {error: {type: Refused}}, nodejs: {error: {type: Error}}, go: {stalled: null}}}
+    - {by_language: {python: {error: {type: Refused}}, nodejs: {error: {type: RemoteError}}, go: {stalled: null}}}

@@ -69,7 +69,3 @@ class Replays(unittest.TestCase):
         with self.assertLogs("elasticcode", "WARNING") as logs:
             self.assertFalse(branches.decide("too-early"))
         self.assertIn("feature level 13", logs.output[0])
-
-
-if __name__ == "__main__":
-    unittest.main()
