@@ -173,7 +173,7 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	hasWords(t, out.String(), fmt.Sprintf("0 calls rewound and 0 rerun, which repeats 0 child calls. Skipped: %d already rerun.", damaged/2))
 	hasWords(t, typeAll(t, w, steps[4:]), "(ran shop.price=1.4, from shop.reserve)")
 	for _, record := range []string{"calls_paused=true", "calls_paused=false", "requested_status=paused", "requested_status=running"} {
-		hasWords(t, s.CLI("ls", "audit"), record)
+		hasWords(t, s.CLI("ls", "audit", "--rows", "1000"), record)
 	}
 
 	last := slices.Clone(first)
