@@ -70,7 +70,7 @@ func (l *lab) lookUp(class string, where *messages.ActorFilter, want int) func()
 	}
 }
 
-// TestCostOfIndexes logs the figures of docs/performance.md. They are ratios within one run.
+// TestCostOfIndexes logs what lookups, builds and writes cost, as ratios within one run.
 func TestCostOfIndexes(t *testing.T) {
 	chaos.Long(t)
 	const few, samples = 10_000, 1000
@@ -80,7 +80,7 @@ func TestCostOfIndexes(t *testing.T) {
 	}
 	repository := l.NewRepository("ledger.py", fmt.Sprintf(ledgerModule, ""))
 	l.CLI("spawn", "-g", repository, "-m", "ledger", "-w", "2")
-	l.CLI("spawn", "-g", l.NewRepository("other.py", fmt.Sprintf(ledgerModule, "")), "-m", "other", "-w", "1",
+	l.CLI("spawn", "-g", l.NewRepository("game.py", fmt.Sprintf(ledgerModule, "")), "-m", "game", "-w", "1",
 		fmt.Sprint("--partition=", l.Get(messages.Kind_KIND_PROCESSOR, "ledger").GetProcessor().Partition))
 	idle := func() { time.Sleep(50 * time.Millisecond) }
 	l.measure(idle, "import", l.numberedRows("ledger.Small", few, 0))
@@ -88,7 +88,7 @@ func TestCostOfIndexes(t *testing.T) {
 
 	// Another processor's methods share the partition, and do not wait for the deployment's new workers.
 	var quiet, building timings
-	method := func() { l.Run("other.Plain.put", fmt.Sprintf("[%d, 1]", random.IntN(100)), "finished") }
+	method := func() { l.Run("game.Plain.put", fmt.Sprintf("[%d, 1]", random.IntN(100)), "finished") }
 	for range samples {
 		quiet.add(method)
 	}

@@ -62,7 +62,7 @@ class Indexes:
         if "pageToken" in request:
             last_value, last_actor = json.loads(request["pageToken"])
             last = _key(last_value), last_actor
-            entries = [entry for entry in entries if (entry[:2] < last if request["reverse"] else entry[:2] > last)]  # type: ignore[operator]
+            entries = [entry for entry in entries if (entry[:2] < last if request["reverse"] else entry[:2] > last)]
         page = entries[: request["rows"]]
         actors = [{"actorId": actor, "indexValue": json.dumps(value), "state": self._states[self._name, actor]} for _, actor, value in page]
         return {"actors": actors, "nextPageToken": json.dumps([page[-1][2], page[-1][1]]) if len(page) < len(entries) else ""}
