@@ -219,7 +219,7 @@ class OpenMap:
         declared, is_tuple = self._declared.key, isinstance(bound, (tuple, list))
         if declared.classes == (tuple,) and not is_tuple:
             return order_of((bound,))  # on its own, it would sort before every tuple
-        if declared.exact in ({str}, {int}) and not isinstance(bound, tuple(declared.exact)):
+        if declared.exact in (frozenset({str}), frozenset({int})) and not isinstance(bound, tuple(declared.exact)):
             warn(f"a bound of a range of {self._declared.place} has the type {type(bound).__name__}, which sorts apart from {declared.name}; convert the bound")
         return self._order(bound)
 
