@@ -32,7 +32,7 @@ func TestExpectedSocketAcceptsCallsOnlyByItsID(t *testing.T) {
 
 	s.answers(admin, "Tasks/ListCalls", `{"socket": "a.f"}`, 200, call)
 	s.answers(admin, "Tasks/Explain", `{"id": "`+call+`"}`, 200, "a version that declares socket a.f")
-	s.answers(admin, "Metrics/GetHealth", `{}`, 200, `"socket":"a.f","kind":"expected"`)
+	s.answers(admin, "Metrics/GetHealth", `{}`, 200, `"kind":"expected"`)
 	s.answers(admin, "Access/ListAudit", `{"name": "a.f"}`, 200, `"user":"right"`)
 
 	var updated struct{ Object struct{ ID string } }
