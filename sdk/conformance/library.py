@@ -126,6 +126,10 @@ class External(Program):
 class Flowtest(Program):
     has_clock = True
 
+    @classmethod
+    def supports(cls, case: dict[str, Any]) -> bool:
+        return super().supports(case) and not case.get("concurrent")  # it runs four calls at a time
+
     def flags(self) -> list[str]:
         return ["-flowtest"]
 

@@ -9,6 +9,8 @@ import (
 	"log"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 	"testing"
 
 	"github.com/elasticcode/flow/sdk/go/flow"
@@ -16,7 +18,7 @@ import (
 	"github.com/elasticcode/flow/sdk/go/flowtest"
 )
 
-// serve prints the address of its node, and runs until its input is closed.
+// serve prints the address of its node, and runs until SIGTERM or the end of its input.
 func serve(handlers ...flow.Handler) {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 	c := flownode.Config{Processor: "go", Logger: logger}
@@ -29,14 +31,24 @@ func serve(handlers ...flow.Handler) {
 	inTest := flag.Bool("flowtest", false, "")
 	flag.Parse()
 	slog.SetDefault(slog.New(flow.LogHandler(slog.NewTextHandler(os.Stderr, nil))))
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		stop()
+	}()
 	if *inTest {
 		fmt.Println("http://" + flowtest.Start(endlessTest{}, handlers...).Address)
-	} else if n, err := flownode.Start(context.Background(), c, handlers...); err != nil {
-		log.Fatal(err)
-	} else {
-		fmt.Println("http://" + n.Address())
+		<-ctx.Done()
+		return
 	}
-	_, _ = io.Copy(io.Discard, os.Stdin)
+	n, err := flownode.Start(ctx, c, handlers...)
+	if err == nil {
+		fmt.Println("http://" + n.Address())
+		err = n.Wait()
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 // endlessTest has the methods that flowtest.Start calls.
