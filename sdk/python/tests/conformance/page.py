@@ -36,7 +36,10 @@ def _cell(guarantee: str, spelling: Spelling, notes: list[str]) -> str:
 
 def render() -> str:
     notes: list[str] = []
-    rows = [["Sender", *map(str.capitalize, RULES)], *([spelling.name, *(_cell(guarantee, spelling, notes) for guarantee in RULES)] for spelling in SPELLINGS)]
+    senders: dict[tuple[str, ...], list[str]] = {}  # those with the same cells share a row
+    for spelling in SPELLINGS:
+        senders.setdefault(tuple(_cell(guarantee, spelling, notes) for guarantee in RULES), []).append(spelling.name)
+    rows = [["Senders", *map(str.capitalize, RULES)], *(["; ".join(names), *cells] for cells, names in senders.items())]
     lines = [f"| {' | '.join(row)} |" for row in rows]
     lines.insert(1, "|---" * len(rows[0]) + "|")
     numbered = [textwrap.fill(f"{number}. {note}", 100, subsequent_indent=" " * len(f"{number}. ")) for number, note in enumerate(notes, 1)]
