@@ -66,7 +66,7 @@ service:
 # any key of poolDefaults.
 #
 # A pool with the key `external` instead runs the app in your own image, and has no scheduler.
-# See docs/guides/external-nodes.md.
+# See "Run your own image" in docs/guides/deploying.md.
 #   shop:
 #     external:
 #       image: registry.example.com/shop:1.4.0  # it needs flow-node in its PATH
