@@ -58,7 +58,7 @@ func (c *change) restrictManifest(processor *messages.Object, reported *messages
 		}
 		s.Socket.RunAhead = s.Socket.RunAhead && knowsRunAhead(c) // older replicas drop unknown fields
 		s.Socket.Alone = s.Socket.Alone && knowsNodeConcurrency(c)
-		s.Socket.CallsPaused = false
+		s.Socket.CallsPaused, s.Socket.Expected = false, false
 		if fields := restoreSettings(s.Socket, declared[name]); len(fields) > 0 {
 			ignored = append(ignored, fmt.Sprintf("ignored these settings of socket %.100s: %s; set them with `flowcli update socket`", name, strings.Join(fields, ", ")))
 		}

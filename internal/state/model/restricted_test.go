@@ -97,3 +97,15 @@ func TestJoinTokenLimitsItsNodes(t *testing.T) {
 	w.gone(messages.Kind_KIND_NODE, "w")
 	w.get(messages.Kind_KIND_NODE, "x")
 }
+
+// Older replicas drop the fields that they do not know, so a warning about one would be a divergence.
+func TestRestrictedManifestGetsNoWarningForNewerFields(t *testing.T) {
+	w := withRestrictedApp(t)
+	m := w.manifest(3, "shop.f")
+	s := m.Sockets[0].Socket
+	s.RunAhead, s.Alone, s.CallsPaused, s.Expected = true, true, true, true
+	w.reportsApp(m)
+	if warnings := w.processor("shop").GetProcessor().Warnings; len(warnings) > 0 {
+		t.Errorf("the warnings are %q", warnings)
+	}
+}
