@@ -170,6 +170,16 @@ func (c *change) updateMissing(processor *messages.Object) {
 	}
 }
 
+// routeExpected notifies a processor's partition of its queues before a version adopts an expected socket.
+// Otherwise, the calls that waited for a new queue could start on the nodes of other queues.
+func (c *change) routeExpected(s *versionSet) {
+	if len(storedExpectations(c, s.processor.Id).Sockets) > 0 {
+		c.saveVersions(s)
+		c.saveRouting(s)
+		c.configureProcessor(s.processor)
+	}
+}
+
 // adoptExpected lets an expected socket run the function that a version declares for it. The caller's
 // idea of that function does not count.
 func (c *change) adoptExpected(o *messages.Object, function string) {

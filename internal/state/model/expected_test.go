@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/state/queueroute"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -118,6 +119,31 @@ func TestOldVersionNeverGetsTheCallsOfAnExpectedSocket(t *testing.T) {
 	}
 	if w.abandonAfter(time.Hour); len(w.shopConfiguration().Missing) > 0 {
 		t.Errorf("the missing functions are %v", w.shopConfiguration().Missing)
+	}
+}
+
+func TestCallsThatWaitForAQueueStartOnlyOnItsNodes(t *testing.T) {
+	for _, node := range []string{"v1-gpu", "v2-gpu"} {
+		w := withNodeQueues(t)
+		w.startCelery("v1-a", celeryNode{queues: "celery"})
+		w.waitForCode("shop", time.Hour)
+		name := messages.CelerySocket("", "gpu", "shop.send")
+		o := w.do(&messages.ExpectSocket{Processor: w.processor("shop").Id, Name: name, Function: "shop.send"}).Object
+		w.startCelery(node, celeryNode{queues: "gpu"})
+		processor, runs := new(messages.ConfigureProcessor), false
+		for _, m := range w.sent(messages.GroupID(o.GetSocket().Partition)) {
+			if c, ok := m.(*messages.ConfigureProcessor); ok {
+				processor = c
+			} else if c, ok := m.(*messages.ConfigureSocket); ok && c.Socket == o.Id {
+				runs = !c.Paused
+			}
+			if runs && queueroute.Of(processor.Routing, name, "shop.send") == nil {
+				t.Fatalf("with node %s, the calls can run before their queue has a route", node)
+			}
+		}
+		if !runs {
+			t.Errorf("with node %s, the calls still wait", node)
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ func (c *change) chooseVersion(o *messages.Object) (waits bool) {
 	}
 	abandoned := s.VacantSince != 0 && (c.now-s.VacantSince >= messages.VersionTimeout.Microseconds() || isOnlyNode(c))
 	before, newSettings, newSchedules := s.current(), c.chooseSettings(s), c.chooseQueues(s, false)
+	c.routeExpected(s)
 	for next := s.successor(abandoned); next != nil; next = s.successor(abandoned) {
 		if next.Conflict = reasonOf(c.takeOver(s, next)); next.Conflict == "" {
 			break
