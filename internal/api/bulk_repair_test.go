@@ -85,6 +85,20 @@ func TestRepairMovesTheKeyAndIsAuditedOnce(t *testing.T) {
 	}
 }
 
+func TestErasingARepairsRerunIncludesTheOriginal(t *testing.T) {
+	s := newPricingShop(t)
+	failed := s.order("order-7")["id"]
+	s.order("order-8")
+	s.broken.Store(false)
+	s.expect("Journals/Repair", s.repair("", failed), 200, "CALL_REPAIR_RERUN")
+	rerun := s.order("order-7")["id"]
+	for _, id := range []any{failed, rerun} { // each has one child
+		if got := s.expect("Tasks/Erase", fmt.Sprintf(`{"ids": [%q], "reason": "T-1", "dryRun": true}`, id), 200); fmt.Sprint(got["calls"]) != "4" {
+			t.Errorf("erasing %s selects %v, want 4 calls", id, got)
+		}
+	}
+}
+
 func TestRepairRejectsBadRequests(t *testing.T) {
 	s := newPricingShop(t)
 	s.expect("Journals/Repair", `{"step": "a"}`, 400, "label, version or commit")

@@ -40,13 +40,16 @@ func (s *Selection) FindCalls(ctx context.Context, from Source, check func() err
 }
 
 func (s *Selection) findRoots(ctx context.Context) error {
-	if err := s.LookUp(ctx, s.Named, s.add); err != nil {
-		return err
-	}
-	for _, id := range s.Named {
-		if s.Calls[id] == nil { // retention may have dropped it before its children
-			s.unscanned = append(s.unscanned, id)
+	for named := s.Named; len(named) > 0; {
+		if err := s.LookUp(ctx, named, s.add); err != nil {
+			return err
 		}
+		for _, id := range named {
+			if s.Calls[id] == nil { // retention may have dropped it before its children
+				s.unscanned = append(s.unscanned, id)
+			}
+		}
+		named = s.repairedBy(named)
 	}
 	q := &messages.ErasableQuery{Tag: s.tag}
 	var owners []*Actor
@@ -75,6 +78,19 @@ func (s *Selection) findRoots(ctx context.Context) error {
 			WithHint("an actor is PROCESSOR.CLASS/ID, such as shop.Cart/42")
 	}
 	return err
+}
+
+// repairedBy returns the failed calls that some selected calls have replaced in a repair. Their keys now
+// lead to the reruns, so a user who looks one up sees only the rerun's ID.
+func (s *Selection) repairedBy(ids []messages.CallID) (originals []messages.CallID) {
+	for _, id := range ids {
+		for _, parent := range s.Calls[id].GetParents() {
+			if original := messages.CallIDFrom(parent); id.IsRepair() && original.Repaired() == id {
+				originals = append(originals, original)
+			}
+		}
+	}
+	return originals
 }
 
 func (s *Selection) findChildren(ctx context.Context, parents []messages.CallID) error {
