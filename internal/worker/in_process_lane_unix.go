@@ -4,6 +4,7 @@ package worker
 
 import (
 	"cmp"
+	"errors"
 	"os"
 	"slices"
 	"time"
@@ -71,7 +72,7 @@ func (l *InProcessLane) run() {
 	p, w := l.of, &l.queue[0]
 	l.seq = p.pipe.nextSeq()
 	if err := p.pipe.Send(*w); err != nil {
-		if !p.closed {
+		if !p.closed && !errors.Is(err, messages.Unavailable) { // a node that is failing releases its calls
 			l.done(&Done{Call: w.Call, Attempt: w.Attempt, Outcome: messages.Outcome_BAD_RESULT, Failure: &messages.Failure{Type: "too_large", Message: err.Error()}})
 		}
 		return
