@@ -2,6 +2,7 @@ package flow
 
 import (
 	"bytes"
+	"strings"
 	"time"
 )
 
@@ -52,7 +53,7 @@ func (tx *Tx) reportLoad(millis int64) {
 func (tx *Tx) keep() {
 	i, a, c := tx.instance, tx.attempt, &tx.actor.changes
 	if i == nil || c.DeleteState || tx.actor.state.reordered || a.ctx.Err() != nil || a.tooEarly.Load() ||
-		bytes.Contains(c.State, []byte(blobTag+`:"new:`)) { // only the node knows the handle of a new blob
+		addsBlob(a.context.State, c.State) {
 		return
 	}
 	tag := a.context.Tag
@@ -68,4 +69,19 @@ func (tx *Tx) keep() {
 		return
 	}
 	a.function.instances.put(i, tag)
+}
+
+// addsBlob reports whether a state has a stored blob that the previous one lacked. Only the node knows
+// the lasting handle of such a blob.
+func addsBlob(before, after []byte) (adds bool) {
+	if !bytes.Contains(after, []byte(blobTag)) {
+		return false
+	}
+	known := map[string]bool{}
+	_, _ = rewriteHandles(before, func(h *handle) error { known[h.URL] = true; return nil })
+	_, _ = rewriteHandles(after, func(h *handle) error {
+		adds = adds || !known[h.URL] && !strings.HasPrefix(h.URL, "data:")
+		return nil
+	})
+	return adds
 }
