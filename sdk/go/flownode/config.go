@@ -49,6 +49,9 @@ type Config struct {
 	TLSCert, TLSKey string
 	// Hosts lists further names under which browsers reach the API and the console.
 	Hosts []string
+	// NoLocalTrust makes local programs of the same user need a token, as --local-trust=false does. Set it
+	// if your program sends requests to URLs that others choose.
+	NoLocalTrust bool
 
 	// API has the comma-separated URLs of an external node's servers. The default is the variable FLOW_API,
 	// or else the servers on this machine.
@@ -98,7 +101,7 @@ func (c Config) settings() config.Config {
 	return config.Config{Data: c.Data, Join: slices.Clone(c.Join), Expect: c.Expect, Secret: c.SecretFile, TLSCert: c.TLSCert, TLSKey: c.TLSKey,
 		Hosts: slices.Clone(c.Hosts), Bind: c.Bind, Advertise: c.Advertise, Port: c.Port, Name: c.Name, Zone: c.Zone, Labels: slices.Clone(c.Labels),
 		Runtime: c.Runtime, Traces: c.Traces, Grace: cmp.Or(c.StopGrace, defaultStopGrace), Logger: logger, Announce: lineLogger{announcements},
-		UI: ui.Files(), LocalTrust: true, MetricsSockets: metricsSockets}
+		UI: ui.Files(), LocalTrust: !c.NoLocalTrust, MetricsSockets: metricsSockets}
 }
 
 // code returns the options that describe the node's code. declared is the value of flow.Concurrency.

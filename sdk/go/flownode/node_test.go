@@ -239,3 +239,16 @@ func TestStartNamesWhatIsWrong(t *testing.T) {
 	_, err = flownode.Start(t.Context(), serverConfig(t), append(handlers(), handlers()[0])...)
 	contains(t, err, "t.double")
 }
+
+func TestNoLocalTrustLeavesOnlyTheNodesClient(t *testing.T) {
+	t.Parallel()
+	for noTrust, want := range map[bool]int{false: http.StatusOK, true: http.StatusUnauthorized} {
+		c := serverConfig(t)
+		c.NoLocalTrust = noTrust
+		n := start(t, c, handlers()...)
+		equal(t, must(Count.Run(t.Context(), n.Client, none{})), 1)
+		response := must(http.Post("http://"+n.Address()+"/flow.v1.Tasks/ListErasures", "application/json", strings.NewReader("{}")))
+		response.Body.Close()
+		equal(t, response.StatusCode, want)
+	}
+}
