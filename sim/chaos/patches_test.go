@@ -75,6 +75,7 @@ func TestCheckSaysWhenAPatchCanBeRemoved(t *testing.T) {
 	hasWords(t, s.check(""), "1 of 3 open calls: on the old branch of patch fraud-check ("+before)
 	s.pays(before, "false")
 	hasWords(t, s.check("--limit 1"), "not every open call was replayed")
+	hasWords(t, s.check("--limit 1"), "raise --limit")
 	hasWords(t, s.check(""), "2 of 2 open calls: on the new branch of patch fraud-check, which can be removed")
 
 	s.deploy("True")

@@ -128,6 +128,7 @@ func (k *checking) run(ctx context.Context, name string) (err error) {
 			return err
 		}
 	}
+	k.patches.enforce(&k.report)
 	k.patches.report(&k.report, k.processor.Name)
 	if err := k.report.print(k.c); err != nil {
 		return err

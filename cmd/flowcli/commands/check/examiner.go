@@ -24,6 +24,7 @@ const (
 type sample struct {
 	id      string
 	old     bool // it is from before the serving commit
+	moves   bool // it is an open call on external nodes, which cannot keep its code for certain
 	isNew   bool // only the working files have it
 	timeout time.Duration
 	fatal   string // the level of a problem that ends the worker; if empty, the sample is skipped instead

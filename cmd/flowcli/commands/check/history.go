@@ -60,7 +60,10 @@ func (k *checking) checkCalls(ctx context.Context, socket *messages.RecordedSock
 			k.patches.partial = k.patches.partial || err != nil && list.Unfinished
 		}
 	}
-	k.patches.partial = k.patches.partial || open.Unfinished && open.PageToken != "" // the limit has ended the list
+	if open.Unfinished && open.PageToken != "" {
+		k.patches.partial = true
+		k.c.Notef("warning: the oldest open calls of %s were not replayed, and may need a patch; raise --limit", socket.Name)
+	}
 	return nil
 }
 
@@ -72,7 +75,7 @@ func (k *checking) checkCall(ctx context.Context, r *messages.Recording, waiting
 	call, ended := r.Call, recording.HasEnded(r)
 	s := sample{id: call.Id, old: messages.RepositoryCommit(r.Code.Commit) != messages.RepositoryCommit(k.processor.Code.Commit), timeout: sampleTimeout}
 	if !ended && call.Kind.Durable() && len(r.Turns) > 0 {
-		k.waitingDurable = call.Id
+		k.waitingDurable, s.moves = call.Id, messages.IsVersion(k.processor.Code.Commit)
 	}
 	if ended && call.Started > 0 && !call.Kind.Durable() {
 		s.timeout += slowerHere * time.Duration(call.Finished-call.Started) * time.Microsecond
@@ -204,11 +207,20 @@ func (k *checking) examine(ctx context.Context, g *sampleGroup, s sample) error 
 	for _, p := range problems {
 		switch {
 		case s.old:
-			p.level, p.excuse = levelNote, "from before the serving commit"
+			p = s.excuseOld(p)
 		case slices.ContainsFunc(before, func(other problem) bool { return other.key == p.key }):
 			p.level, p.excuse = levelNote, "also with the serving commit"
 		}
 		g.add(p, s.id)
 	}
 	return nil
+}
+
+// excuseOld turns a problem from before the serving commit into a note.
+func (s sample) excuseOld(p problem) problem {
+	if s.moves {
+		p.key, p.text, p.withPatches = "open "+p.key, p.text+"; the call is open, and moves to this code once its version has no node", p.level
+	}
+	p.level, p.excuse = levelNote, "from before the serving commit"
+	return p
 }

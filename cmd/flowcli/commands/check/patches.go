@@ -19,6 +19,7 @@ type patchTally struct {
 	elsewhere  int    // open calls that are pinned to other code than the current one
 	upgradable string // the socket of one of those
 	partial    bool   // an open call was not replayed
+	recorded   bool   // a journal has the name of a patch
 }
 
 // patchUse describes a name that the working files give to patched.
@@ -47,6 +48,7 @@ func (t *patchTally) use(name string) *patchUse {
 // add counts a durable call. replayed is the outcome of its replay on the working files, or nil.
 func (t *patchTally) add(r *messages.Recording, replayed *messages.Changes, current string) {
 	id, open, isCurrent := r.Call.Id, !recording.HasEnded(r), r.Code.GetCommit() == current
+	t.recorded = t.recorded || slices.ContainsFunc(r.Turns, func(turn *messages.Turn) bool { return len(turn.Patches) > 0 })
 	if open {
 		t.open++
 		t.partial = t.partial || replayed == nil && len(r.Turns) > 0
@@ -64,6 +66,16 @@ func (t *patchTally) add(r *messages.Recording, replayed *messages.Changes, curr
 		}
 		if isCurrent && slices.ContainsFunc(r.Turns, func(turn *messages.Turn) bool { return slices.Contains(turn.Patches, name) }) {
 			use.recordedBy = cmp.Or(use.recordedBy, id)
+		}
+	}
+}
+
+// enforce makes the mismatches of old open calls count if the processor uses patches, because one build then
+// serves all its calls. Other processors may keep a node for each old version, so theirs stay notes.
+func (t *patchTally) enforce(r *checkReport) {
+	for _, f := range r.findings() {
+		if t.recorded && f.withPatches != "" {
+			f.level, f.excuse = f.withPatches, ""
 		}
 	}
 }

@@ -46,3 +46,31 @@ func TestPatchIsRemovableOnlyIfNoOpenCallCanNeedIt(t *testing.T) {
 		}
 	}
 }
+
+func TestOldOpenCallCountsOnlyIfItMovesAndPatchesAreUsed(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		moves    bool
+		recorded []string
+		want     string
+	}{
+		{"external nodes with patches", true, []string{"fraud"}, "change 1, note 1"},
+		{"external nodes without patches", true, nil, "note 1, note 1"},
+		{"git with patches", false, []string{"fraud"}, "note 2"},
+	} {
+		var report checkReport
+		var tally patchTally
+		replays, mismatch := report.group("shop.order", "replay"), problem{level: levelChange, key: "turn", text: "mismatch"}
+		replays.add(sample{moves: c.moves}.excuseOld(mismatch), "open")
+		replays.add(sample{}.excuseOld(mismatch), "finished")
+		tally.add(&messages.Recording{Call: &messages.CallInfo{State: "finished"}, Turns: []*messages.Turn{{Patches: c.recorded}}}, nil, "current")
+		tally.enforce(&report)
+		var got []string
+		for _, f := range report.findings() {
+			got = append(got, fmt.Sprint(f.level, " ", f.count))
+		}
+		if first := report.findings()[0]; strings.Join(got, ", ") != c.want || first.example != "open" || strings.Contains(first.text, "is open") != c.moves {
+			t.Errorf("%s: got %q, starting with %+v; want %s", c.name, got, first, c.want)
+		}
+	}
+}

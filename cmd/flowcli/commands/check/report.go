@@ -30,6 +30,8 @@ type problem struct {
 	key    string // problems with the same key are counted together
 	text   string
 	excuse string // why it is only a note
+
+	withPatches string // if set, the level of this note in a processor that uses patches
 }
 
 // checkFinding is a problem with the number of samples that have it.
