@@ -79,8 +79,8 @@ func TestRepairMovesTheKeyAndIsAuditedOnce(t *testing.T) {
 	if found := s.expect("Tasks/FindCalls", `{"key": "order-7"}`, 200)["calls"].([]any); len(found) != 1 || found[0].(map[string]any)["id"] != rerun {
 		t.Errorf("the key leads to %v, want only %s", found, rerun)
 	}
-	want := fmt.Sprintf("shop.fulfil [repaired 1 call: %s] ran shop.export=%s", failed, s.Commit[:7])
-	if got := s.details(2); got[1] != want || strings.Contains(got[0], "repaired") {
+	want := fmt.Sprintf("shop.fulfil [requested the repair of 1 call: %s] ran shop.export=%s", failed, s.Commit[:7])
+	if got := s.details(2); got[1] != want || strings.Contains(got[0], "repair") {
 		t.Errorf("the audit log ends with %q, want one record %q", got, want)
 	}
 }

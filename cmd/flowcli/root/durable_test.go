@@ -19,6 +19,7 @@ type fakeDurable struct {
 	actor   *messages.ActorInfo
 	journal *messages.Journal
 	items   []string
+	repair  *messages.RepairedCall
 }
 
 // serve adds the methods. Journals and items come in pages of one.
@@ -37,6 +38,12 @@ func (d *fakeDurable) serve(mux *http.ServeMux, option connect.HandlerOption) {
 		return &messages.ListMailboxesResponse{Mailboxes: []*messages.Mailbox{{Key: "large", Waiting: 9, Running: 4, Concurrency: 4, Cause: "key_limit"}}}
 	})
 	unary(mux, option, messagesconnect.JournalsUpgradeProcedure, func(*messages.UpgradeRequest) *messages.Journal { return d.journal })
+	unary(mux, option, messagesconnect.JournalsRepairProcedure, func(m *messages.RepairCallsRequest) *messages.RepairCallsResponse {
+		if m.DryRun && d.repair.Plan != nil {
+			return &messages.RepairCallsResponse{Calls: []*messages.RepairedCall{{Id: d.repair.Id, Outcome: messages.CallRepair_CALL_REPAIR_REWOUND, Plan: d.repair.Plan}}}
+		}
+		return &messages.RepairCallsResponse{Calls: []*messages.RepairedCall{d.repair}}
+	})
 	unary(mux, option, messagesconnect.JournalsGetProcedure, func(m *messages.GetJournalRequest) *messages.Journal {
 		turn := max(m.FromTurn, 1)
 		return &messages.Journal{Call: d.journal.Call, Commit: d.journal.Commit, Pending: d.journal.Pending, Unread: d.journal.Unread,

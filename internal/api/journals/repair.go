@@ -238,8 +238,9 @@ func (r *repairer) awaitRewinds(ctx, wait context.Context, results []*messages.R
 	}
 	for _, result := range pending {
 		if result.Outcome == messages.CallRepair_CALL_REPAIR_REWOUND {
-			fail(result, fmt.Sprintf("timed out after %v, and the rewind is still pending; `flowcli explain call %s` shows what it is waiting for",
-				time.Duration(r.request.Timeout)*time.Millisecond, result.Id))
+			result.Outcome = messages.CallRepair_CALL_REPAIR_FAILED // its plan distinguishes it from a real failure
+			result.Reason = fmt.Sprintf("the rewind is still pending after %v, and continues when a node runs the call; `flowcli explain call %s` shows what it is waiting for",
+				time.Duration(r.request.Timeout)*time.Millisecond, result.Id)
 		}
 	}
 	return nil
@@ -262,6 +263,7 @@ func (r *repairer) journalsOf(ctx context.Context, results []*messages.RepairedC
 }
 
 // audit adds one record for each socket, so that a large repair does not push other records out of the log.
+// A rewind can still fail afterwards.
 func (r *repairer) audit(ctx context.Context, results []*messages.RepairedCall) error {
 	ids := map[string][]string{}
 	for _, result := range results {
@@ -271,7 +273,7 @@ func (r *repairer) audit(ctx context.Context, results []*messages.RepairedCall) 
 	}
 	detail := strings.TrimSuffix(fmt.Sprintf("ran %s=%s, from %s", r.request.Step, r.request.Code, r.request.From), ", from ")
 	for _, socket := range slices.Sorted(maps.Keys(ids)) {
-		if err := r.guard.RecordDetail(ctx, socket, guard.DescribeCalls("repaired", "call", ids[socket]), detail); err != nil {
+		if err := r.guard.RecordDetail(ctx, socket, guard.DescribeCalls("requested the repair of", "call", ids[socket]), detail); err != nil {
 			return err
 		}
 	}

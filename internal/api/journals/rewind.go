@@ -58,10 +58,10 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 	case response.Plan.GetSkipped():
 	case journal.Upgrading:
 		return nil, messages.Errorf(messages.Deadline, op, subject, "timed out after %v, and the rewind is still pending", limit).
-			WithHint("`flowcli explain call %s` shows what the call is waiting for", m.Id)
+			WithHint("it continues when a node runs the call; `flowcli explain call %s` shows what the call is waiting for", m.Id)
 	case journal.UpgradeError != "":
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the call was not rewound: %s", journal.UpgradeError).
-			WithHint("the call keeps its previous code and its progress")
+			WithHint("the call keeps its previous code and its progress; if the earlier turns do not match, use an earlier --from")
 	default:
 		response.Plan = cmp.Or(journal.LastRewind, &messages.RewindPlan{})
 	}
@@ -77,5 +77,5 @@ func (s *Service) auditRewind(ctx context.Context, id messages.CallID, index uin
 	if err != nil {
 		return err
 	}
-	return s.guard.RecordDetail(ctx, journal.Call.Socket, guard.DescribeCalls("rewound", "call", []string{id.String()}), "from "+from)
+	return s.guard.RecordDetail(ctx, journal.Call.Socket, guard.DescribeCalls("requested the rewind of", "call", []string{id.String()}), "from "+from)
 }

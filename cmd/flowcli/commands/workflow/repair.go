@@ -19,6 +19,16 @@ import (
 // repairBatch is the number of calls in one request. Their rewinds share the timeout.
 const repairBatch = 100
 
+// pendingRewind is the outcome of a rewind that has timed out. The API reports it as a failure with a plan.
+const pendingRewind messages.CallRepair = -1
+
+func outcomeOf(call *messages.RepairedCall) messages.CallRepair {
+	if call.Outcome == messages.CallRepair_CALL_REPAIR_FAILED && call.Plan != nil {
+		return pendingRewind
+	}
+	return call.Outcome
+}
+
 // repairer implements `workflow upgrade --ran`.
 type repairer struct {
 	*rewinder
@@ -56,6 +66,9 @@ func (r *repairer) one(ctx context.Context, net *client.Client, id string) error
 	if len(results) == 1 && results[0].Outcome == messages.CallRepair_CALL_REPAIR_DENIED {
 		return messages.Errorf(messages.Denied, "repair", "call "+id, "%s", results[0].Reason)
 	}
+	if err := r.checkStep(ctx, net, []string{id}, results); err != nil {
+		return err
+	}
 	return r.report(results)
 }
 
@@ -63,6 +76,7 @@ func (r *repairer) one(ctx context.Context, net *client.Client, id string) error
 func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Query) error {
 	ctx := cmd.Context()
 	var planned []*messages.RepairedCall
+	var newest []string
 	wanted.Durable = true
 	err := calls.ForEachMatch(ctx, r.c, net, wanted, func(page []*messages.CallInfo) error {
 		var ids []string
@@ -72,9 +86,12 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 			}
 		}
 		affected, err := r.send(ctx, net, ids, true, false)
-		planned = append(planned, affected...)
+		planned, newest = append(planned, affected...), append(newest, ids[:min(len(ids), sampledJournals-len(newest))]...)
 		return err
 	})
+	if err == nil {
+		err = r.checkStep(ctx, net, newest, planned)
+	}
 	if err != nil {
 		return err
 	}
@@ -119,9 +136,13 @@ func (r *repairer) report(results []*messages.RepairedCall) error {
 		r.c.Notef("%s is still the current code, so unfinished calls were skipped; deploy the fix, and repeat the command", r.code)
 	}
 	if counts[messages.CallRepair_CALL_REPAIR_PINNED] > 0 {
-		r.c.Notef("to move the calls that have not reached %s to the current code, repeat the command without --ran and --from", r.step)
+		r.c.Notef("the pinned calls will still run %s on %s while it has a node; to move them to the current code, repeat the command without --ran and --from", r.step, r.code)
 	}
 	left := counts[messages.CallRepair_CALL_REPAIR_FAILED] + counts[messages.CallRepair_CALL_REPAIR_COMPENSATED]
+	if pending := counts[pendingRewind]; pending > 0 && left == 0 {
+		return messages.Errorf(messages.Deadline, "repair", "calls", "timed out with %s pending", view.Counted(pending, "rewind")).
+			WithHint("a pending rewind continues when a node runs its call; repeat the command to see the outcome")
+	}
 	if r.dryRun || left == 0 {
 		return nil
 	}
@@ -129,13 +150,16 @@ func (r *repairer) report(results []*messages.RepairedCall) error {
 	if from != "" {
 		return failure.WithHint("to repeat the work that a compensation may have undone, run `flowcli workflow upgrade` again with --from %s; to keep that work, name a call's ID", from)
 	}
-	return failure.WithHint("fix the cause, and repeat the command")
+	return failure.WithHint(failedRewindHint)
 }
 
 func (r *repairer) list(results []*messages.RepairedCall) error {
 	documents, rows := []document.Object{}, [][]string{}
 	for _, call := range results {
 		outcome := strings.ToLower(strings.TrimPrefix(call.Outcome.String(), "CALL_REPAIR_"))
+		if outcomeOf(call) == pendingRewind {
+			outcome = "pending"
+		}
 		if r.dryRun && call.Plan != nil {
 			call.Rerun = "" // it does not exist yet
 		}
@@ -155,6 +179,8 @@ func (r *repairer) list(results []*messages.RepairedCall) error {
 
 func repairDetail(call *messages.RepairedCall) string {
 	switch {
+	case outcomeOf(call) == pendingRewind:
+		return call.Reason
 	case call.Plan != nil && call.Rerun != "":
 		return fmt.Sprintf("from turn %d, as %s", call.Plan.Turn, call.Rerun)
 	case call.Plan != nil:
@@ -168,22 +194,27 @@ func repairDetail(call *messages.RepairedCall) string {
 func countOutcomes(results []*messages.RepairedCall) map[messages.CallRepair]int64 {
 	counts := map[messages.CallRepair]int64{}
 	for _, call := range results {
-		counts[call.Outcome]++
+		counts[outcomeOf(call)]++
 	}
 	return counts
 }
 
-// repairSummary counts the calls by outcome, in one or two sentences.
+// repairSummary counts the calls by outcome, in a few sentences.
 func repairSummary(results []*messages.RepairedCall, forecast bool) string {
 	counts, children := countOutcomes(results), int64(0)
 	for _, call := range results {
-		children += int64(call.Plan.GetChildren())
+		if outcomeOf(call) != pendingRewind {
+			children += int64(call.Plan.GetChildren())
+		}
 	}
 	format := "%s rewound and %d rerun, which repeats %s."
 	if forecast {
 		format = "%s would be rewound and %d rerun, which repeats %s."
 	}
 	text := fmt.Sprintf(format, view.Counted(counts[messages.CallRepair_CALL_REPAIR_REWOUND], "call"), counts[messages.CallRepair_CALL_REPAIR_RERUN], view.Counted(children, "child call"))
+	if n := counts[pendingRewind]; n > 0 {
+		text += fmt.Sprintf(" Still pending: %s.", view.Counted(n, "rewind"))
+	}
 	var skipped []string
 	for _, skip := range []struct {
 		outcome messages.CallRepair

@@ -18,6 +18,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+const failedRewindHint = "fix the cause, and repeat the command; if the earlier turns do not match, use an earlier --from"
+
 // rewinder implements `workflow upgrade --from`.
 type rewinder struct {
 	c           *cli.CLI
@@ -142,7 +144,7 @@ func (r *rewinder) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 		r.c.Notef("the skipped calls are already on the current code; deploy the fix first, or select calls with `flowcli workflow upgrade --ran STEP=CODE`")
 	}
 	if err == nil && done.failed > 0 {
-		return messages.Errorf(messages.Conflict, "rewind", "calls", "%s could not be rewound", view.Counted(done.failed, "call")).WithHint("fix the cause, and repeat the command")
+		return messages.Errorf(messages.Conflict, "rewind", "calls", "%s could not be rewound", view.Counted(done.failed, "call")).WithHint(failedRewindHint)
 	}
 	return err
 }
