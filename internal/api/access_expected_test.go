@@ -32,6 +32,8 @@ func TestExpectedSocketAcceptsCallsOnlyByItsID(t *testing.T) {
 
 	s.answers(admin, "Tasks/ListCalls", `{"socket": "a.f"}`, 200, call)
 	s.answers(admin, "Tasks/Explain", `{"id": "`+call+`"}`, 200, "a version that declares socket a.f")
+	s.answers(admin, "Tasks/GetCall", `{"id": "`+call+`"}`, 200, "a version that declares socket a.f")
+	s.answers(admin, "Tasks/ListCalls", `{"socket": "a.f"}`, 200, "a version that declares socket a.f")
 	s.answers(admin, "Metrics/GetHealth", `{}`, 200, `"kind":"expected"`)
 	s.answers(admin, "Access/ListAudit", `{"name": "a.f"}`, 200, `"user":"right"`)
 
@@ -57,7 +59,8 @@ func TestExpectingASocketGrantsNoPermission(t *testing.T) {
 			s.answers(tokenOf(token), "Tasks/ExpectSocket", expectation(socket), 404, "no processor that you can call")
 		}
 	}
-	s.answers(admin, "Tasks/ExpectSocket", expectation("a.g"), 404, "--wait-for-code") // nothing says that it belongs to shop
+	s.answers(admin, "Tasks/ExpectSocket", expectation("a.g"), 404, "check the name") // nothing says that it belongs to shop
+	s.answers(tokenOf("none"), "Tasks/ExpectSocket", expectation("a.g"), 404, "flowcli update processor NAME --wait-for-code")
 	s.answers(tokenOf("limited"), "Tasks/ExpectSocket", expectation("a.g"), 200, "")
 
 	s.answers(admin, "Objects/Update", `{"kind": "KIND_USER", "name": "right", "object": {"user": {"revoked": ["RUN_TASK b.*"]}}, "fields": ["user.revoked"]}`, 200, "")

@@ -127,6 +127,7 @@ func (s *Service) GetCall(ctx context.Context, request *connect.Request[messages
 		return rpc.Respond(s.withTrace(info), rpc.Annotate(ctx, err, op, "call "+id.String()))
 	}
 	info, err := s.Latest(bounded, query, request.Msg.After)
+	s.noteExpected(bounded, info)
 	if request.Msg.Progress {
 		s.addProgress(bounded, id, info)
 	}

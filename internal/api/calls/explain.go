@@ -19,6 +19,8 @@ import (
 // CauseEnded is how the partition explains a call that waits for nothing.
 const CauseEnded = "ended"
 
+const causeSocketPaused = "socket_paused"
+
 // Causes that the partition cannot know.
 const (
 	causeNoLeader         = "no_leader"
@@ -72,7 +74,7 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 // knows. seen are the objects that whoever asks may see; nil: all.
 func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explanation) {
 	switch why.Cause {
-	case "socket_paused", "no_worker":
+	case causeSocketPaused, "no_worker":
 		if explainExpected(view, why) || why.Cause != "no_worker" {
 			return
 		}
@@ -137,6 +139,21 @@ func explainExpected(view kv.View, why *messages.Explanation) bool {
 	why.Cause, why.Until = causeExpected, model.ExpectedUntil(view, socket)
 	why.Text = fmt.Sprintf("waiting for a version that declares socket %s; the call becomes a dead letter at %s", socket.Name, time.UnixMicro(why.Until).UTC().Format(time.RFC3339))
 	return true
+}
+
+// noteExpected corrects the reason of calls that wait for their code. Their partition sees only a paused socket.
+func (s *Service) noteExpected(ctx context.Context, infos ...*messages.CallInfo) {
+	for _, info := range infos {
+		if info.GetCause() != causeSocketPaused {
+			continue
+		}
+		_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // after an error, the partition's reason stays
+			if why := (&messages.Explanation{Socket: info.Socket}); explainExpected(view, why) {
+				info.Cause, info.Waiting = why.Cause, why.Text
+			}
+			return nil
+		})
+	}
 }
 
 // maxHolders bounds the processors that are named as holding CPUs.

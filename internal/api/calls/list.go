@@ -68,6 +68,7 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 	for _, call := range calls {
 		response.Calls = append(response.Calls, Info(call))
 	}
+	s.noteExpected(bounded, response.Calls...)
 	if pages.more() {
 		response.NextPageToken = FormatPageToken(pages.places())
 	}

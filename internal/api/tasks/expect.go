@@ -54,13 +54,13 @@ func (t *Service) findExpected(ctx context.Context, m *messages.ExpectSocketRequ
 		if !exists {
 			routed, processor, refusal := model.RouteExpected(view, m, caller.Names)
 			if refusal != nil || !caller.MayRunNew(m.Socket, processor) {
-				return model.NobodyWaits(m.Socket)
+				return nobodyWaits(view, caller, m.Socket)
 			}
 			command = routed
 			return nil
 		}
 		if !caller.MayRun(view, socket) {
-			return model.NobodyWaits(m.Socket)
+			return nobodyWaits(view, caller, m.Socket)
 		}
 		if response = (&messages.ExpectSocketResponse{Id: socket.Id}); model.IsExpected(view, socket) {
 			processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().Processor)
@@ -69,4 +69,16 @@ func (t *Service) findExpected(ctx context.Context, m *messages.ExpectSocketRequ
 		return nil
 	})
 	return response, command, err
+}
+
+// nobodyWaits returns the error for a call that cannot wait. It advises --wait-for-code only if none of the
+// caller's processors has it.
+func nobodyWaits(view kv.View, caller guard.SocketCaller, socket string) error {
+	for _, o := range model.Processors(view) {
+		if o.GetProcessor().GetWaitForCode() > 0 && caller.MayRunNew(socket, o) {
+			return model.NobodyWaits(socket).
+				WithHint("the name selects none of the processors that have --wait-for-code; check the name and the queue, or use a token whose RUN_TASK names the processor")
+		}
+	}
+	return model.NobodyWaits(socket)
 }

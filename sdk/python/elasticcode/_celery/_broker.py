@@ -14,7 +14,7 @@ from kombu.transport import TRANSPORT_ALIASES, virtual
 
 from .._transport import _client
 from ..errors import FlowError, Full, Refused, Unreachable
-from . import _cancellation, _groups, _messages, _startup
+from . import _cancellation, _canvas, _groups, _messages, _startup
 
 SCHEME = "elasticcode"
 _CONTROL, _EVENTS = ".pidbox", "celeryev"  # the suffix of the control exchange, and the name of the event exchange
@@ -83,6 +83,7 @@ class Channel(virtual.Channel):
         if not queues:
             raise NotSupported(f"broadcasts or routing through the exchange {exchange}", "a route that sends the task directly to a queue")
         key = message["properties"]["delivery_tag"]
+        _canvas.annotate(message)
         for index, queue in enumerate(queues):
             _startup.send(self._prefix, self._encoded(message, key, queue), f"{key}-{index}" if index else key)
 
@@ -211,4 +212,5 @@ class Transport(virtual.Transport):
 
 
 TRANSPORT_ALIASES[SCHEME] = "elasticcode.celery:Transport"
+_canvas.install()
 _groups.install()

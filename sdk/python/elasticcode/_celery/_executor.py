@@ -17,7 +17,7 @@ from kombu.utils import json
 
 from .. import _worker
 from ..call import Call, this_call
-from . import _cancellation, _messages
+from . import _cancellation, _canvas, _messages
 from ._time_limits import HardLimit, TimeLimits, caused_crash
 
 
@@ -36,6 +36,7 @@ class Executor:
         """Returns the representation of the task's result, or raises its exception."""
         if message.get("skip"):
             return "skipped"
+        _canvas.inherit(message)
         message["headers"] = json.loads(json.dumps(message["headers"]))  # restores dates and other tagged values
         if repeated := _messages.is_repeated():
             message["properties"]["delivery_info"]["redelivered"] = True

@@ -12,13 +12,13 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, timezone
 from typing import Any, Callable
 
-from celery import _state
 from kombu.utils import json
 
 from .._calls import _dispatch
 from .._transport import _client, _expected
 from .._values import _time
 from ..errors import NotFound, Refused
+from . import _canvas
 
 STORE = "celery.result-store"  # the socket of the result backend; nodes recognize its suffix
 _MAX_NAME = 80  # bytes of a socket's name
@@ -117,20 +117,17 @@ def _timeout() -> float:
     return _client.RETRY_TIMEOUT if os.environ.get("FLOW_CALL") else _dispatch.ENQUEUE_TIMEOUT
 
 
-def _is_registered(task: str) -> bool:
-    # app.tasks would finalize the other apps of this process.
-    return any(task in app._tasks for app in _state._get_active_apps())
-
-
 @contextlib.contextmanager
 def _sending(prefix: str, message: Mapping[str, Any]) -> Iterator[None]:
     """Lets a registered task wait for its code, and converts the errors of sending its message."""
     task, queue = message["headers"]["task"], message["properties"]["delivery_info"]["routing_key"]
-    token = _expected.current.set(_expected.Code(prefix + socket_name(prefix, queue, task), "celery", prefix + queue, is_present=lambda: _is_registered(task)))
+    token = _expected.current.set(_expected.Code(prefix + socket_name(prefix, queue, task), "celery", prefix + queue, is_present=lambda: _canvas.has_code(task)))
     try:
         yield
     except NotFound as error:
-        raise NotFound(f"task {task} is not deployed for queue {queue}; deploy it with `flowcli spawn --celery APP -Q {queue}` ({error})") from None
+        raise NotFound(
+            f"task {task} is not deployed for queue {queue}; check both names, or deploy code that has the task, with `-Q {queue}` if the queue is new ({error})"
+        ) from None
     except Refused as error:
         if not (is_repeated() and error._kind == "CONFLICT"):  # an earlier attempt sent it, with another ETA or argument
             raise

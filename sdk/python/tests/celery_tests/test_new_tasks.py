@@ -145,6 +145,21 @@ class NewTasks(unittest.TestCase):
         running.node.flowcli("dead", "redrive", letter["call"]["id"])
         self.assertEqual(third.run(f"print(app.AsyncResult({task_id!r}).get(60))")[0], "['later', 4]")
 
+    def test_later_tasks_of_a_canvas_wait_for_their_release(self):
+        Release("mill", "v1", celery_tasks("old")).start()
+        running.node.flowcli("update", "processor", "mill", "--wait-for-code", "24h")
+        second = Release("mill", "v2", celery_tasks("old", "third", "body", "left", "right"))
+        canvases = "old.s(1) | old.s() | third.s(), chord([old.s(1), old.s(2)], body.s()), old.s(1) | group(left.s(), right.s()) | old.s()"
+        ids = second.run(f"from celery import chord, group\nprint(*(canvas.delay().id for canvas in [{canvases}]))")[0]
+        second.run("(old.s(1) | app.signature('mill.thrid')).delay()")
+        until(lambda: ask("Tasks/ListDead", socket="celery.mill.old").get("letters"))
+        until(lambda: all(f"celery.mill.{name}" in running.node.flowcli("ls", "sockets") for name in ("third", "body", "left", "right")))
+        self.assertNotIn("thrid", running.node.flowcli("ls", "sockets"))
+        second.start()
+        one = ["old", 1]
+        expected = [["third", ["old", one]], ["body", [one, ["old", 2]]], ["old", [["left", one], ["right", one]]]]
+        self.assertEqual(second.run(f"print([app.AsyncResult(i).get(60) for i in {ids.split()}])")[0], str(expected))
+
     def test_python_tasks_wait_in_their_edition(self):
         source = "import asyncio, datetime\nfrom elasticcode import Result, Socket, durable, task\n@task\ndef old(): return 1\n"
         Release("shop", "v1", source, table=True).start()
