@@ -95,6 +95,7 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	s.check("flowcli actor show shop.Cart 42", "abandon in ...")
 	s.check("flowcli run shop.Cart.count 43", "2")
 
+	s.check("git commit --allow-empty -qm bad && flowcli spawn -g . -m shop -w 1", "")
 	fixed := now()
 	s.check("flowcli run shop.Cart.add 44 milk c44", "")
 	follow("Restore a class after a bad deploy", append(good, "2027-01-05 09:40", fixed,
@@ -102,6 +103,8 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	eventually("flowcli run shop.Cart.show 43 | grep -q waited")
 	s.check("flowcli run shop.Cart.show 43", "...{'tea': 1, 'waited': 1} [('tea', 1), ('waited', 1)] 150000...")
 	s.check("flowcli run shop.Cart.count 44", "2")
+	s.check("flowcli import now --replace-until "+now(), "0 created, 1 replaced, 2 identical, 0 kept")
+	s.check("flowcli run shop.Cart.show 43", "...{'tea': 1, 'junk': 1}...")
 
 	s.check("for id in 42 43; do flowcli run shop.receipt c$id --tag customer=$id >/dev/null; done", "")
 	follow("Export one customer")
@@ -116,9 +119,14 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 
 	s.check(`printf '{"class":"shop.Cart","actor_id":"%s","state":{"owner":"%s"}}\n' 1 c42 2 new 3 new > owners.jsonl`, "")
 	for _, flag := range []string{"--dry-run", ""} {
-		s.check("flowcli import owners.jsonl "+flag+" 2>/dev/null | grep -c 'Cart/[13]: another actor has the same owner\\|1 created, .* 2 kept'", "3")
+		s.check("flowcli import owners.jsonl "+flag+" 2>/dev/null | grep -c 'refused shop.Cart/[13]: another actor has the same owner\\|1 created, .* 0 kept, 2 refused'", "3")
 	}
 	s.check("flowcli export --class shop.Cart --where owner=new --to new >/dev/null; cat new/actors.jsonl", `{"class":"shop.Cart","actor_id":"2","state":{"owner":"new"}}`)
+
+	s.check(`echo '{"class":"shop.Cart","actor_id":"8","reminders":[{"method":"abandon","due":"2020-01-01T00:00:00Z"}]}' > due.jsonl`, "")
+	for _, flag := range []string{"--dry-run", ""} {
+		s.check("flowcli import due.jsonl "+flag+" 2>&1 >/dev/null", "...1 overdue reminder will fire")
+	}
 }
 
 // Each Box fills itself from a seed, and shows its typed values, its blob and its map.

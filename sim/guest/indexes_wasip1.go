@@ -55,7 +55,7 @@ func (l load) rebuildIndexes(ctx context.Context) {
 		stop()
 		editors.Wait()
 		// Only the busy actors have numbers, so one page has each of them once.
-		page, err := c.FindActors(ctx, &messages.FindActorsRequest{Class: r.class, Where: &messages.ActorFilter{Attribute: twin.IndexedAttribute, Stop: `""`}})
+		page, err := c.FindActors(ctx, &messages.FindActorsRequest{Class: r.class, Where: &messages.ActorFilter{Attribute: twin.IndexedAttribute, Stop: "1e10"}})
 		if err != nil {
 			continue
 		}

@@ -47,3 +47,16 @@ func TestErasuresShowTheCopiesThatRemain(t *testing.T) {
 	s := newShell(t, sampleNetwork())
 	golden(t, "erasures", s.run("ls", "erasures").out+s.run("ls", "erasures", "-o", "jsonl").out+terminalShell(t, sampleNetwork(), 100).run("ls", "erasures").out)
 }
+
+func TestSingleSelectorsCannotBeRepeated(t *testing.T) {
+	s := newShell(t, sampleNetwork())
+	for _, line := range []string{
+		"erase --class a.A --class a.B --reason r --yes",
+		"export --class a.A --class a.B",
+		"export --all --from a --from b",
+		"export --all --from a --at 2027-01-05T09:00:00Z --at 2027-01-06T09:00:00Z",
+		"import rows --replace-until 2027-01-05T09:00:00Z --replace-until 2027-01-06T09:00:00Z",
+	} {
+		complains(t, s.run(strings.Fields(line)...), 2, "cannot be repeated")
+	}
+}

@@ -2,6 +2,7 @@ package exports
 
 import (
 	"context"
+	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -19,9 +20,12 @@ const opImport = "import"
 
 // Limits of a command with several actors. The partition's calls wait while it is applied.
 const (
-	commandWrites = 128
-	commandBytes  = 128 << 10
+	commandWrites = 32
+	commandBytes  = 32 << 10
 )
+
+// maxPause limits the pause after a command, which may have waited for an election.
+const maxPause = 100 * time.Millisecond
 
 // Import creates or replaces a batch of actors.
 func (s *Service) Import(ctx context.Context, request *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error) {
@@ -122,7 +126,7 @@ func (s *Service) compare(ctx context.Context, class *selection.Class, m *messag
 func (s *Service) write(ctx context.Context, class *selection.Class, m *messages.ImportRequest, actors []*messages.ActorData, results []*messages.ImportResult) (err error) {
 	counts := new(messages.ImportCounts)
 	for len(actors) > 0 && err == nil {
-		n := commandSize(actors)
+		n, began := commandSize(actors), time.Now()
 		var written []*messages.ImportResult
 		written, err = s.propose(ctx, class.Partition(), &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n]})
 		for i, r := range written {
@@ -135,6 +139,7 @@ func (s *Service) write(ctx context.Context, class *selection.Class, m *messages
 			}
 		}
 		actors, results = actors[n:], results[n:]
+		time.Sleep(min(time.Since(began), maxPause)) // leaves half of the partition's time to its calls
 	}
 	if counts.Created+counts.Replaced == 0 {
 		return err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -90,7 +91,7 @@ func (r *reading) indexedAttributes(ctx context.Context, q *Query, class actorCl
 	return attributes, nil
 }
 
-// lookUp reads one index page by page. Its bounds are inclusive, because the engine checks them again.
+// lookUp reads one index. Its bounds are inclusive, because the engine checks them again.
 func (r *reading) lookUp(ctx context.Context, q *Query, class actorClass, attribute string) Rows {
 	where := &messages.ActorFilter{Attribute: attribute, IncludeStop: true}
 	for _, c := range q.Conditions {
@@ -98,6 +99,38 @@ func (r *reading) lookUp(ctx context.Context, q *Query, class actorClass, attrib
 			*map[Takes]*string{Equal: &where.Equals, AtLeast: &where.Start, AtMost: &where.Stop}[c.Is] = c.Value
 		}
 	}
+	filters := splitByType(where)
+	if q.Order != Descending {
+		slices.Reverse(filters)
+	}
+	rows := list([]indexEntry(nil))
+	for _, f := range filters {
+		rows = concat(r.readEntries(ctx, q, class, f), rows)
+	}
+	return rows
+}
+
+// lowestNumber has the largest exponent that an index accepts.
+const lowestNumber = "-1e536870911"
+
+// splitByType returns the filters, in ascending order, that select a range as SQLite compares values. In
+// SQLite, every number is less than every string, but a filter's bound matches only values of its own type.
+func splitByType(f *messages.ActorFilter) []*messages.ActorFilter {
+	startsAtString, stopsAtString := strings.HasPrefix(f.Start, `"`), strings.HasPrefix(f.Stop, `"`)
+	if f.Equals != "" {
+		return []*messages.ActorFilter{{Attribute: f.Attribute, Equals: f.Equals}}
+	}
+	if f.Start == "" && f.Stop == "" || startsAtString || f.Stop != "" && !stopsAtString {
+		return []*messages.ActorFilter{f}
+	}
+	return []*messages.ActorFilter{
+		{Attribute: f.Attribute, Start: cmp.Or(f.Start, lowestNumber)},
+		{Attribute: f.Attribute, Start: `""`, Stop: f.Stop, IncludeStop: true},
+	}
+}
+
+// readEntries reads the entries that a filter selects, page by page.
+func (r *reading) readEntries(ctx context.Context, q *Query, class actorClass, where *messages.ActorFilter) Rows {
 	request := &messages.FindActorsRequest{Class: class.request, Where: where, Rows: firstEntries, State: q.Columns["state"], Reverse: q.Order == Descending}
 	var page []*messages.ActorInfo
 	done := false
@@ -118,7 +151,7 @@ func (r *reading) lookUp(ctx context.Context, q *Query, class actorClass, attrib
 		}
 		next := page[0]
 		page = page[1:]
-		return indexEntry{class.name, attribute, sqlValue(next.IndexValue), next}, nil
+		return indexEntry{class.name, where.Attribute, sqlValue(next.IndexValue), next}, nil
 	}
 }
 

@@ -126,9 +126,27 @@ func entryToken(e actor.Entry) string {
 	return "i" + base64.RawURLEncoding.EncodeToString([]byte(e.Position()))
 }
 
+// selectedInterval returns the positions that a filter selects. A bound matches only values of its own
+// type, so that balance>100 does not select every string.
+func selectedInterval(f *messages.ActorFilter) (indexkey.Interval, error) {
+	in, err := indexkey.Select(f)
+	if err != nil {
+		return in, err
+	}
+	firstString := string(indexkey.Encode([]byte(`""`)))
+	for _, bound := range [...]string{f.Start, f.Stop} {
+		if strings.HasPrefix(strings.TrimSpace(bound), `"`) {
+			in.From = max(in.From, firstString)
+		} else if bound != "" {
+			in.To = min(in.To, firstString)
+		}
+	}
+	return in, nil
+}
+
 // remainingInterval returns the positions that a query selects after its page token.
 func remainingInterval(q *messages.ActorsQuery) (indexkey.Interval, error) {
-	in, err := indexkey.Select(q.Where)
+	in, err := selectedInterval(q.Where)
 	if err != nil || q.PageToken == "" {
 		return in, err
 	}

@@ -8,6 +8,7 @@ from typing import Any
 
 from ._durable import _scope
 from ._transport import _client, _encoding
+from ._values._tags import is_a
 from .actors import Actor
 from .errors import Refused
 
@@ -30,6 +31,8 @@ def find_actors(
         raise Refused("a @durable function cannot search for actors; call find_actors() in a step")
     if limit is not None and (type(limit) is not int or limit < 0):
         raise ValueError(f"limit must be an integer that is not negative, or None, not {limit!r}")
+    if is_a(start, "decimal.Decimal") or is_a(stop, "decimal.Decimal"):
+        raise Refused("start and stop cannot be a Decimal, because decimals sort as text; index an integer attribute instead, such as the amount in cents")
     bounds = {**({} if value is ... else {"equals": value}), **{side: bound for side, bound in (("start", start), ("stop", stop)) if bound is not None}}
     where = {side: _encoding.encode(bound, "the value", edition=3) for side, bound in bounds.items()}
     return _pages(_client.current(), {"class": name, "where": {"attribute": attribute, **where}, "state": True, "reverse": bool(reverse)}, limit)

@@ -35,7 +35,11 @@ class AnyLanguage:
         Actor(CLASS, "list").put({"status": "paid"})
         self.assertEqual(search("due"), ids)
         self.assertEqual(search("due", equals=True), ids[2:3])
-        self.assertEqual(search("due", start=2, stop="2027-02", reverse=True, limit=4), ids[7:3:-1])
+        self.assertEqual(search("due", start="", stop="2027-02", reverse=True, limit=2), ids[7:5:-1])
+        self.assertEqual((search("due", start=2), search("due", stop="10"), search("due", start=2, stop="é")), (ids[3:5], ids[5:6], []))
+        for side in ("start", "stop"):
+            self.assertRaisesRegex(Refused, "integer attribute", find_actors, CLASS, "due", **{side: decimal.Decimal(5)})
+        self.assertEqual(list(find_actors(CLASS, "due", decimal.Decimal(10)))[0][0], ids[6])
         self.assertEqual(search("due", limit=0), [])
         self.assertEqual(list(find_actors(CLASS, "status", "paid")), [("list", {"status": "paid", "due": [1]})])
         self.assertEqual(dict(find_actors(CLASS, "status", "open"))["null"], {"status": "open", "due": None})
@@ -161,6 +165,18 @@ class OnANode(AnyLanguage, Deployed):
         Actor("bins.Box", "a").put(1)
         self.assertRaisesRegex(RemoteError, "unique attribute n", Actor("bins.Box", "b").put, 1)
         self.assertEqual(self.found("bins.Box", "color=red"), ["a"])
+
+    def test_only_sql_compares_numbers_with_strings(self):
+        self.commit({"tins.py": (BOX % ("index=['n']", "str = ''")).replace("n: int", "n")})
+        self.flowcli("spawn", "-g", ".", "-m", "tins")
+        for id, n in zip("abcde", (-1e300, 5, "", "5", "x")):
+            Actor("tins.Box", id).put(n)
+        self.assertEqual((self.found("tins.Box", "n>0"), self.found("tins.Box", "n<x")), (["b"], ["c", "d"]))
+        for condition, want in {
+            "> 0": "bcde", "<= 5": "ab", ">= ''": "cde", "< 'x'": "abcd", "between 5 and '5'": "bcd", "between '' and 9": "", "= '5' and value > 9": "d",
+        }.items():  # fmt: skip
+            select = f"select actor_id from actor_index where class = 'tins.Box' and attribute = 'n' and value {condition} order by value"
+            self.assertEqual(["".join(id for (id,) in self.rows(select + order)) for order in ("", " desc")], [want, want[::-1]], condition)
 
     def test_sql_uses_indexes_and_tags(self):
         self.deploy("crates", "index=['color', 'n']", "str = ''")

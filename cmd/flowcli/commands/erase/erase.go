@@ -42,6 +42,7 @@ shows their progress. Copies in sinks and in backup files are not erased.`,
 	flags.StringVar(&request.Reason, "reason", "", "required; stored in the audit log, so use a ticket number and no personal data")
 	dryRun := flags.Bool("dry-run", false, "only show how many calls and actors would be erased")
 	yes := flags.Bool("yes", false, "skip the confirmation prompt")
+	flagvalue.Once(cmd, "class")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		invalid := func(reason, hint string) error {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "%s", reason).WithHint("%s", hint)

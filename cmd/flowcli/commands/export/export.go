@@ -42,6 +42,7 @@ flowcli export --actor shop.Cart/42 --from /backup/flow --at '2027-01-05 09:00' 
 	flags.StringVar(&from.name, "from", "", "read this `backup`: a file, a directory, an s3:// address, or - for stdin")
 	flags.Var(&from.at, "at", "with --from: the time to read, in UTC unless it has an offset (default: the latest)")
 	flags.StringVar(&from.identity, "identity", "", "`file` with the age private keys that decrypt a backup in S3")
+	flagvalue.Once(cmd, "class", "from", "at", "to", "identity")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		invalid := func(reason string) *messages.Error {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "%s", reason)

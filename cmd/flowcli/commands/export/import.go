@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/blobs"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -37,6 +39,7 @@ If it is interrupted, run it again.`,
 	cmd.Flags().Var(&until, "replace-until", "also replace the actors that were last written before this past time, in UTC unless it has an offset")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show what would be imported")
 	yes := cmd.Flags().Bool("yes", false, "import even if data was erased after the export")
+	flagvalue.Once(cmd, "replace-until")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a directory or file is required").WithHint("flowcli import rows.jsonl")
@@ -50,15 +53,22 @@ If it is interrupted, run it again.`,
 		if err != nil {
 			return err
 		}
-		r := &importReport{c: c, dryRun: *dryRun, kept: []document.Object{}}
+		r := &importReport{c: c, dryRun: *dryRun, kept: []document.Object{}, refused: []document.Object{}}
 		counts, err := in.Run(cmd.Context(), network{net, c}, importer.Options{ReplaceUntil: until.Micros, DryRun: *dryRun, Kept: r.keep,
 			Confirm: func(erased time.Time) error {
 				c.Notef("warning: data was erased at %s, after the time of this export, and importing may bring it back", erased.UTC().Format(time.RFC3339))
 				return c.Confirm(cmd, *yes || *dryRun, "Erased actors in the export will be created again.")
 			}})
+		if counts.Overdue > 0 {
+			c.Notef("warning: %s will fire", view.Counted(counts.Overdue, "overdue reminder"))
+		}
 		if err != nil {
+			advice := "; run the same command again to complete it"
+			if errors.Is(err, messages.Conflict) { // it has its own hint
+				advice = ""
+			}
 			if n := counts.Created + counts.Replaced; n > 0 && !*dryRun {
-				c.Notef("the import stopped after writing at least %s; run the same command again to complete it", view.Counted(n, "actor"))
+				c.Notef("the import stopped after writing at least %s%s", view.Counted(n, "actor"), advice)
 			}
 			return err
 		}
@@ -89,45 +99,52 @@ func (n network) Upload(ctx context.Context, files []func() (io.ReadCloser, erro
 type importReport struct {
 	c      *cli.CLI
 	dryRun bool
-	kept   []document.Object // only for structured output
+
+	kept, refused []document.Object // only for structured output
 
 	different bool // an actor was kept because it exists with other data
 }
 
 func (r *importReport) keep(class, id string, result *messages.ImportResult) {
+	verb, list := "kept", &r.kept
 	reason, text := "different", "it exists with other data"
 	switch result.Outcome {
 	case messages.ImportOutcome_IMPORT_BUSY:
 		reason, text = "busy", fmt.Sprintf("a method has used it for %v", importer.BusyTimeout)
 	case messages.ImportOutcome_IMPORT_NOT_UNIQUE:
+		verb, list = "refused", &r.refused
 		reason, text = "not_unique", "another actor has the same "+result.Attribute
 	default:
 		r.different = true
 	}
 	if r.c.Structured() {
-		r.kept = append(r.kept, document.Object{{Name: "class", Value: class}, {Name: "actor_id", Value: id}, {Name: "reason", Value: reason}, {Name: "attribute", Value: document.OrNull(result.Attribute)}})
+		*list = append(*list, document.Object{{Name: "class", Value: class}, {Name: "actor_id", Value: id}, {Name: "reason", Value: reason}, {Name: "attribute", Value: document.OrNull(result.Attribute)}})
 		return
 	}
 	if quoted := strconv.Quote(id); quoted != `"`+id+`"` {
 		id = quoted
 	}
-	fmt.Fprintf(r.c.Out, "kept %s/%s: %s\n", class, id, text)
+	fmt.Fprintf(r.c.Out, "%s %s/%s: %s\n", verb, class, id, text)
 }
 
 func (r *importReport) finish(n importer.Counts) (err error) {
+	summary := fmt.Sprintf("%d created, %d replaced, %d identical, %d kept", n.Created, n.Replaced, n.Identical, n.Kept)
+	if n.Refused > 0 {
+		summary += fmt.Sprintf(", %d refused", n.Refused)
+	}
 	switch {
 	case r.c.Structured():
 		err = r.c.WriteDocument(document.Object{{Name: "created", Value: n.Created}, {Name: "replaced", Value: n.Replaced}, {Name: "identical", Value: n.Identical},
-			{Name: "kept", Value: n.Kept}, {Name: "kept_actors", Value: r.kept}, {Name: "dry_run", Value: r.dryRun}})
+			{Name: "kept", Value: n.Kept}, {Name: "kept_actors", Value: r.kept}, {Name: "refused", Value: n.Refused}, {Name: "refused_actors", Value: r.refused}, {Name: "dry_run", Value: r.dryRun}})
 	case r.dryRun:
-		_, err = fmt.Fprintf(r.c.Out, "dry run: %d created, %d replaced, %d identical, %d kept\n", n.Created, n.Replaced, n.Identical, n.Kept)
+		_, err = fmt.Fprintln(r.c.Out, "dry run:", summary)
 	default:
-		_, err = fmt.Fprintf(r.c.Out, "%d created, %d replaced, %d identical, %d kept\n", n.Created, n.Replaced, n.Identical, n.Kept)
+		_, err = fmt.Fprintln(r.c.Out, summary)
 	}
-	if err != nil || n.Kept == 0 {
+	if err != nil || n.Kept+n.Refused == 0 {
 		return err
 	}
-	refusal := messages.Errorf(messages.Conflict, "import", "", "%s could not be imported", view.Counted(n.Kept, "actor"))
+	refusal := messages.Errorf(messages.Conflict, "import", "", "%s could not be imported", view.Counted(n.Kept+n.Refused, "actor"))
 	if r.different {
 		return refusal.WithHint("an existing actor is replaced only if it was last written before the time of --replace-until")
 	}

@@ -122,6 +122,11 @@ func (r *run) request(ctx context.Context, class string, actors []*line, dryRun 
 	if len(actors) == 0 {
 		return nil, nil
 	}
+	if !dryRun {
+		if err := r.checkErasures(ctx, class); err != nil {
+			return nil, err
+		}
+	}
 	m := &messages.ImportRequest{Class: class, ReplaceUntil: r.ReplaceUntil, DryRun: dryRun, Uploads: uploads, ImportId: r.id}
 	for _, l := range actors {
 		m.Actors = append(m.Actors, l.actor)

@@ -141,6 +141,7 @@ func TestBadLineIsNamedAndNothingIsWritten(t *testing.T) {
 		row("b", `"state":{"f":`+missing+`}`): "is missing",
 
 		row("a", `"map":"m","key":"\u006b","value":2`):                              "repeated from line 2",
+		row("b", `"reminders":[{"method":"m","every":5}]`):                          `"every_ms"`,
 		row("a", `"map":"m","key":1.5,"value":2`):                                   "the key must be",
 		row("a", `"map":"m","key":1,"value":`+long):                                 "value is too large",
 		row("a", `"map":"m","key":1,"value":`+missing):                              "cannot contain a blob",
@@ -217,7 +218,7 @@ func TestDryRunFindsUniqueValuesThatTheInputRepeats(t *testing.T) {
 		text += row(fmt.Sprint(id), `"state":`+state)
 	}
 	counts, err := importText(t, text, n, Options{DryRun: true, Kept: func(_, id string, r *messages.ImportResult) { kept += id + r.Attribute }})
-	if err != nil || counts != (Counts{Created: 6, Kept: 2}) || kept != "1b3a" {
+	if err != nil || counts != (Counts{Created: 6, Refused: 2}) || kept != "1b3a" {
 		t.Errorf("%+v, %v; kept %s", counts, err, kept)
 	}
 }
@@ -239,8 +240,44 @@ func TestBusyActorIsKeptOnlyAfterTheTimeout(t *testing.T) {
 			text += row(id, `"state":{}`)
 		}
 		counts, err := importText(t, text, n, Options{Kept: func(_, id string, r *messages.ImportResult) { kept += fmt.Sprintln(id, r.Outcome) }})
-		if err != nil || counts != (Counts{Created: 3, Kept: 2}) || kept != "stuck IMPORT_BUSY\ntaken IMPORT_NOT_UNIQUE\n" || time.Since(start) > BusyTimeout+maxPause {
+		if err != nil || counts != (Counts{Created: 3, Kept: 1, Refused: 1}) || kept != "stuck IMPORT_BUSY\ntaken IMPORT_NOT_UNIQUE\n" || time.Since(start) > BusyTimeout+maxPause {
 			t.Errorf("%+v, %v after %v; kept:\n%s", counts, err, time.Since(start), kept)
 		}
 	})
+}
+
+func TestErasureDuringAnImportStopsIt(t *testing.T) {
+	const actors = messages.MaxPageRows + 1
+	var text strings.Builder
+	for i := range actors {
+		text.WriteString(row(fmt.Sprint(i), `"state":{}`))
+	}
+	for erasedAt, want := range map[string]int{"0": actors - 1, fmt.Sprint(actors - 1): actors, "never": actors} {
+		n := &fakeNetwork{erased: time.UnixMicro(1)}
+		n.outcome = func(id string) messages.ImportOutcome {
+			if id == erasedAt {
+				n.erased = time.UnixMicro(2)
+			}
+			return messages.ImportOutcome_IMPORT_CREATED
+		}
+		counts, err := importText(t, text.String(), n, Options{})
+		if errors.Is(err, messages.Conflict) == (erasedAt == "never") || len(n.written) != want || counts.Created != int64(want) {
+			t.Errorf("erased at actor %s: %d writes, %+v, %v", erasedAt, len(n.written), counts, err)
+		}
+	}
+}
+
+func TestOverdueRemindersOfWrittenActorsAreCounted(t *testing.T) {
+	const reminders = `"reminders":[{"method":"past","due":"1999-01-01T00:00:00Z"},{"method":"future","due":"9999-01-01T00:00:00Z"}]`
+	outcomes := map[string]messages.ImportOutcome{
+		"a": messages.ImportOutcome_IMPORT_CREATED, "b": messages.ImportOutcome_IMPORT_REPLACED,
+		"c": messages.ImportOutcome_IMPORT_IDENTICAL, "d": messages.ImportOutcome_IMPORT_DIFFERENT,
+	}
+	text := row("a", reminders) + row("b", reminders) + row("c", reminders) + row("d", reminders)
+	for _, dryRun := range []bool{false, true} {
+		n := &fakeNetwork{outcome: func(id string) messages.ImportOutcome { return outcomes[id] }}
+		if counts, err := importText(t, text, n, Options{DryRun: dryRun}); err != nil || counts.Overdue != 2 {
+			t.Errorf("dry run %t: %+v, %v", dryRun, counts, err)
+		}
+	}
 }

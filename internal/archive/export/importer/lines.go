@@ -122,6 +122,8 @@ func parseFields(text []byte) (*fields, error) {
 		return nil, errors.New("each line must have exactly one whole JSON object")
 	case malformed:
 		return nil, fmt.Errorf("invalid JSON: %v", err)
+	case err != nil && len(f.Reminders) > 0 && strings.HasSuffix(err.Error(), `"every"`): // the decoder's error has no type
+		return nil, errors.New(`unknown field "every"; a reminder's interval is "every_ms", in milliseconds`)
 	case err != nil:
 		return nil, fmt.Errorf(`%s; an actor's attributes belong in "state"`, strings.TrimPrefix(err.Error(), "json: "))
 	}

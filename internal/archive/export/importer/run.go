@@ -24,12 +24,17 @@ type Options struct {
 	DryRun       bool
 	// Confirm is called before the first write if data was erased after the time of the export. It may be nil.
 	Confirm func(erased time.Time) error
-	// Kept is called for each actor that is not imported. It may be nil.
+	// Kept is called for each actor that is kept or refused. It may be nil.
 	Kept func(class, id string, result *messages.ImportResult)
 }
 
 // Counts has the outcomes of an import.
-type Counts struct{ Created, Replaced, Identical, Kept int64 }
+type Counts struct {
+	Created, Replaced, Identical, Kept int64
+
+	Refused int64 // the actors that would take another's unique value
+	Overdue int64 // the imported reminders that fire immediately
+}
 
 // run holds the progress of an import.
 type run struct {
@@ -38,6 +43,7 @@ type run struct {
 	to     Network
 	id     string
 	counts Counts
+	erased int64 // the time of the last erasure before the import
 
 	batches  map[string]*batch  // by class
 	deferred map[string]*batch  // the actors to try again
@@ -59,12 +65,14 @@ func (in *Input) Run(ctx context.Context, to Network, o Options) (Counts, error)
 	if err == nil {
 		err = r.write(ctx)
 	}
+	if err == nil && r.counts.Created+r.counts.Replaced > 0 && !r.DryRun {
+		err = r.checkErasures(ctx, r.classes[0].name)
+	}
 	return r.counts, err
 }
 
 // checkClasses asks the network about the classes, their methods and the user's permissions.
 func (r *run) checkClasses(ctx context.Context) error {
-	var erased int64
 	for _, k := range r.classes {
 		response, err := r.to.Import(ctx, &messages.ImportRequest{Class: k.name, ReminderMethods: k.methods, ReplaceUntil: r.ReplaceUntil, DryRun: true})
 		if err != nil {
@@ -75,13 +83,25 @@ func (r *run) checkClasses(ctx context.Context) error {
 				return err
 			}
 		}
-		erased = response.LastErasure
+		r.erased = response.LastErasure
 		r.batches[k.name], r.deferred[k.name] = &batch{class: k.name}, &batch{class: k.name}
 	}
-	if r.Manifest == nil || erased == 0 || r.Confirm == nil || time.UnixMicro(erased).Before(r.Manifest.Time) {
+	if r.Manifest == nil || r.erased == 0 || r.Confirm == nil || time.UnixMicro(r.erased).Before(r.Manifest.Time) {
 		return nil
 	}
-	return r.Confirm(time.UnixMicro(erased))
+	return r.Confirm(time.UnixMicro(r.erased))
+}
+
+// checkErasures returns an error if data was erased since the import began. It needs a request of its
+// own, because the response to a write arrives too late to prevent it.
+func (r *run) checkErasures(ctx context.Context, class string) error {
+	response, err := r.to.Import(ctx, &messages.ImportRequest{Class: class, DryRun: true})
+	if err != nil || response.LastErasure <= r.erased {
+		return err
+	}
+	at := time.UnixMicro(response.LastErasure).UTC().Format(time.RFC3339)
+	return messages.Errorf(messages.Conflict, op, r.name, "data was erased at %s, during the import, which may have brought some of it back", at).
+		WithHint("repeat that erasure, remove the erased actors from the input, and then import it again")
 }
 
 func (r *run) write(ctx context.Context) error {
@@ -179,10 +199,19 @@ func (r *run) count(l *line, result *messages.ImportResult) {
 		r.counts.Replaced++
 	case messages.ImportOutcome_IMPORT_IDENTICAL:
 		r.counts.Identical++
+	case messages.ImportOutcome_IMPORT_NOT_UNIQUE:
+		r.counts.Refused++
 	default:
-		if r.counts.Kept++; r.Kept != nil {
-			r.Kept(l.class, l.id, result)
+		r.counts.Kept++
+	}
+	if writes(result) {
+		for _, reminder := range l.actor.Reminders {
+			if reminder.Due <= time.Now().UnixMicro() {
+				r.counts.Overdue++
+			}
 		}
+	} else if result.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Kept != nil {
+		r.Kept(l.class, l.id, result)
 	}
 }
 

@@ -138,7 +138,7 @@ func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replace
 	if result.Outcome == messages.ImportOutcome_IMPORT_DIFFERENT {
 		return result
 	}
-	if keyed.Load(ctx.Tx, id).Permits > 0 {
+	if isInUse(ctx.Tx, id) {
 		return &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_BUSY}
 	}
 	if len(a.State) > 0 {
@@ -161,6 +161,15 @@ func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replace
 		addReminder(ctx, k, callID, actor.Reminder{Actor: id, Method: r.Method, Every: r.Every}, new(messages.Enqueue), r.Due)
 	}
 	return result
+}
+
+// isInUse reports whether a method has read an actor's state, and may still commit. A plain method that
+// waits for a retry keeps its permit, but its next attempt reads the state again.
+func isInUse(view kv.View, id keyed.ID) bool {
+	return slices.ContainsFunc(keyed.Load(view, id).Holders, func(seq uint64) bool {
+		rec := call.At(view, call.Place{Seq: seq})
+		return rec.State != messages.CallState_QUEUED || rec.Resumes()
+	})
 }
 
 func purgeTimer(generation uint64, at int64) timer.Timer {

@@ -94,6 +94,32 @@ func TestImportLeavesABusyActorAlone(t *testing.T) {
 	wantImport(w, 0, imported("ada", `{"n":1}`), created)
 }
 
+func TestImportReplacesAnActorWhoseMethodAwaitsARetry(t *testing.T) {
+	retries := func(c *messages.ConfigureSocket) { c.Retries, c.Retrydelay = Int32(1), new(int64(1000)) }
+	for _, change := range []func(*messages.ConfigureSocket){func(*messages.ConfigureSocket) {}, runsAhead} {
+		w := importCart(t, retries, change)
+		wantImport(w, 0, imported("ada", `{"bad":1}`), created)
+		w.Answer(startOnAda(w, "add"), messages.Outcome_EXCEPTION)
+		wantImport(w, w.Now, imported("ada", `{"good":1}`), replaced)
+		starts := w.After(time.Minute.Microseconds())
+		if len(starts) != 1 || string(starts[0].State) != `{"good":1}` {
+			t.Fatalf("the retry started as %v, want the imported state", starts)
+		}
+		wantImport(w, w.Now, imported("ada", "{}"), messages.ImportOutcome_IMPORT_BUSY)
+	}
+}
+
+func TestImportLeavesTheActorOfAStartedDurableMethodAlone(t *testing.T) {
+	w := importCart(t)
+	w.Method("hold", messages.FunctionKind_FUNCTION_DURABLE_METHOD)
+	start := startOnAda(w, "hold")
+	w.Answer(start, messages.Outcome_SUSPENDED)
+	if state := w.GetID(messages.CallIDFrom(start.Call)).State; state != messages.CallState_QUEUED {
+		t.Fatalf("the suspended call is %v", state)
+	}
+	wantImport(w, 0, imported("ada", "{}"), messages.ImportOutcome_IMPORT_BUSY)
+}
+
 func TestImportedRemindersFireWhenDueAndRestartExpiry(t *testing.T) {
 	w := importCart(t, func(c *messages.ConfigureSocket) { c.Expire = 1000 })
 	due := w.Now + 5_000_123

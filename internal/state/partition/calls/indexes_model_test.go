@@ -168,7 +168,8 @@ func matches(f *messages.ActorFilter, key sortKey) bool {
 		other, _ := sortKeyOf(bound)
 		return key.compare(other)
 	}
-	return (f.Equals == "" || compare(f.Equals) == 0) &&
+	sameType := func(bound string) bool { return bound == "" || (bound[0] == '"') == (key.number == nil) }
+	return sameType(f.Start) && sameType(f.Stop) && (f.Equals == "" || compare(f.Equals) == 0) &&
 		(f.Start == "" || compare(f.Start) > 0 || compare(f.Start) == 0 && !f.ExcludeStart) &&
 		(f.Stop == "" || compare(f.Stop) < 0 || compare(f.Stop) == 0 && f.IncludeStop)
 }

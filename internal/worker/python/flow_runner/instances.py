@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from _thread import RLock
 
 from .cache import Cache
@@ -57,16 +56,16 @@ class Chains:
     def __init__(self) -> None:
         self.cache = Cache()
 
-    def begin(self, actor: Hashable, context: dict[str, Any]) -> tuple[str, str] | None:
-        """Returns the JSON and the tag of the state that a method starts from, if they are known."""
+    def begin(self, actor: Hashable, context: dict[str, Any], call: bytes) -> tuple[str, str] | None:
+        """Returns the JSON and the tag of the state that a method starts from, if they are known.
+
+        The JSON of the first call stands for its state, because encoding that again would change the spelling of numbers.
+        """
         with LOCK:
             last = self.cache.take(actor)
         if "after" in context:
             return last[1:] if last is not None and last[0] == context["after"] else None
-        try:
-            return json.dumps(context.get("state"), allow_nan=False), context.get("tag", "")
-        except ValueError:  # a number is too large for a float
-            return None
+        return call.decode(), context.get("tag", "")
 
     def end(self, actor: Hashable, attempt: str, state: str, tag: str) -> None:
         with LOCK:

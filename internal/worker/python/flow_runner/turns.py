@@ -7,7 +7,7 @@ import inspect
 from functools import partial
 from time import monotonic
 
-from .attempts import arguments
+from .attempts import arguments, written_state
 from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
 from .bundled._durable._draft import loads
 from .bundled._durable._turn_loop import Stall
@@ -184,7 +184,7 @@ def program_of(attempt: Attempt) -> Program:
         raise Stall("missing_code", "turn %d: %s" % (attempt.context["turn"]["number"], error)) from None
     runner, kind = attempt.runner, attempt.kind
     decoded = [[*attempt.positional, attempt.context]]
-    text = attempt.text if function.strings or function.types or runner.hello.get("checked") else b""
+    text = attempt.text if function.strings or function.types or function.actor or runner.hello.get("checked") else b""
     revive = attempt.revive_arguments if attempt.has_tags else None
 
     def load() -> tuple[list, dict[str, Any], dict[str, Any] | None]:
@@ -196,7 +196,7 @@ def program_of(attempt: Attempt) -> Program:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described, maps=tuple(attempt.context.get("maps", ())), subject=attempt.context.get("subject", ""))
+    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described, maps=tuple(attempt.context.get("maps", ())), subject=attempt.context.get("subject", ""), written=partial(written_state, text))
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:

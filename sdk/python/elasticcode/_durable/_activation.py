@@ -120,11 +120,11 @@ class Activation:
         if maps:
             self._writes.check_not_maps(self.instance)
 
-    def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None, method: str = "") -> None:
+    def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None, method: str = "", written: Callable[[], Any] = dict) -> None:
         """Sets the public attributes to the stored state, and to the constructor's values for the rest.
 
         known means that self.state is already the JSON of the stored state, which saves encoding it again.
-        originals are the blobs of the stored state.
+        originals are the blobs of the stored state. written decodes that state again, with each float as its text.
         """
         if self._inspector.is_due and not self._has_blobs:
             self._check_idle()
@@ -135,7 +135,7 @@ class Activation:
             stored, known = {**defaults.load(), **(stored or {})}, known and stored is None
         if defaults is not None and defaults.has_stored_blobs():
             self._defaults = None
-        self._assign(stored)
+        self._assign(stored, written)
         self._inspector.begin(method)
         if not known or self._has_blobs:  # the node has replaced the URLs of new blobs
             draft = Draft(self._encode, self._public(), "state", originals)
@@ -149,9 +149,9 @@ class Activation:
         if originals is not None:
             originals.loading = False
 
-    def _assign(self, stored: dict[str, Any]) -> None:
+    def _assign(self, stored: dict[str, Any], written: Callable[[], Any]) -> None:
         has_tags = not self._has_run or ord("$") in self.state and _TAG in self.state  # one byte is much faster to find
-        loaded = stored if self._declared is None else self._declared.read(stored, self._durable, has_tags)
+        loaded = stored if self._declared is None else self._declared.read(stored, self._durable, has_tags, written)
         had_unknown, self._encode = self._encode is not self._encode_declared, self._encode_declared
         attributes = vars(self.instance)
         previous = self._slots.take(self.instance) if self._slots.names else {}

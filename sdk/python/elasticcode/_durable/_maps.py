@@ -18,6 +18,7 @@ from .._values._annotations import Scope
 from .._values._declarations import check_declared
 from .._values._differences import difference
 from .._values._rejection import Rejected
+from .._values._spellings import StoredReading
 from .._values._tags import PREFIX
 from .._values._types import ANY, Misfit, Reading, Type
 from .._values._unknown_fields import UnknownFields
@@ -86,6 +87,18 @@ def _decode(text: str) -> Any:
     from .._values._files import Source
 
     return revive(json.loads(text), Source(), "Blob")
+
+
+class _Page:
+    """The JSON of a page of entries."""
+
+    def __init__(self, text: str) -> None:
+        self._text = text
+
+    @functools.cached_property
+    def written(self) -> dict[Order, Any]:
+        """The values, with each float as its text."""
+        return {order_of(key): value for key, value in json.loads(self._text, parse_float=str)["entries"]}
 
 
 class OpenMap:
@@ -239,11 +252,13 @@ class OpenMap:
                 yield self._key(order), value
 
     def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
+        """Returns the arguments of _load for each entry, and whether more entries follow."""
         self._sweep()
-        page = _decode(self._read({"map": self._declared.name, **query}))
+        text = self._read({"map": self._declared.name, **query})
+        page, source = _decode(text), _Page(text)
         if "error" in page:
             raise Rejected(page["error"])
-        return [(order_of(key), value) for key, value in page.get("entries", ())], page["more"]
+        return [(order_of(key), (value, source)) for key, value in page.get("entries", ())], page["more"]
 
     def _sweep(self) -> None:
         """Drops the fetched entries that the method has not changed and no longer refers to, if there are many."""
@@ -284,9 +299,11 @@ class OpenMap:
         for order in self._used([order for order, value in self._values.items() if type(value) not in SCALARS][-MAX_WATCHED:]):
             detached.add_entry(place, (name, order), self._values[order])
 
-    def _load(self, order: Order, stored: Any) -> Any:
+    def _load(self, order: Order, found: tuple[Any, _Page]) -> Any:
         self._sweep()
-        value = self._typed(self._declared.value, stored, order, "value")
+        stored, page = found
+        reading = _READING if type(stored) in (str, int) else StoredReading(stored, lambda: page.written[order], True, False)
+        value = self._typed(self._declared.value, stored, order, "value", reading)
         if type(value) in SCALARS:
             return value
         self._fetched[order] = encode(value, self._declared.place)
@@ -298,9 +315,9 @@ class OpenMap:
     def _reload(self, order: Order, data: bytes) -> Any:
         return self._typed(self._declared.value, _decode(data.decode()), order, "value")
 
-    def _typed(self, declared: Type, stored: Any, order: Order, what: str) -> Any:
+    def _typed(self, declared: Type, stored: Any, order: Order, what: str, reading: Reading = _READING) -> Any:
         try:
-            return declared.read(stored, _READING)
+            return declared.read(stored, reading)
         except Misfit as misfit:
             raise _Unreadable(
                 misfit.explain(f"stored {what} {self._place(order)}", "deploy an annotation that accepts it, or delete it") + " (the entry is kept)", "bad_value"

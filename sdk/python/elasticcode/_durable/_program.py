@@ -28,6 +28,7 @@ class Program(NamedTuple):
     describe: Describe = lambda error: {"type": type(error).__name__, "message": str(error)}
     maps: tuple[dict[str, Any], ...] = ()  # the actor's stored maps, as in the context
     subject: str = ""
+    written: Callable[[], Any] = dict  # returns the actor's state, with each float as its text
 
 
 class Ending(NamedTuple):

@@ -216,7 +216,7 @@ class Execution(Operations):
             if program.actor is not None:
                 self._activation = Activation(self, program.encode, program.store)
                 self._activation.begin(self, state, program.maps, None)
-                self._activation.load(state)
+                self._activation.load(state, written=program.written)
                 positional = [self._activation.instance, *positional]
             value = program.function(*positional, **named, **self.routed)
             self._value = await value if isinstance(value, Coroutine) else value

@@ -87,6 +87,6 @@ def read_recorded(reads: list[Json], query: Json) -> str:
     for read in reads:
         recorded = {name: json.loads(value) if name in ("key", "start", "stop", "after") else value for name, value in read["range"].items()}
         if {"reverse": False, **recorded} == {"reverse": False, **query}:
-            entries = [[json.loads(each["key"]), json.loads(each["value"])] for each in read["page"].get("entries", ())]
-            return json.dumps({"entries": entries, "more": read["page"].get("more", False)})
+            entries = ",".join(f"[{each['key']},{each['value']}]" for each in read["page"].get("entries", ()))  # keeps the spelling of numbers
+            return f'{{"entries":[{entries}],"more":{json.dumps(read["page"].get("more", False))}}}'
     raise Refused(f"the recording has only the map entries that a failed call read, and lacks {json.dumps(query)}; test this code with testing.local")

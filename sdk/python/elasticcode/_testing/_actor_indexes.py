@@ -59,6 +59,7 @@ class Indexes:
             bounds[side] = bound
         entries = sorted(((key, actor, value) for actor, value in self._values(attribute) if (key := _key(value))), reverse=request["reverse"])
         entries = [entry for entry in entries if bounds.get("equals", entry[0]) == entry[0] and bounds.get("start", (0,))[:2] <= entry[0][:2] < bounds.get("stop", (2,))[:2]]
+        entries = [entry for entry in entries if all(bound[0] == entry[0][0] for bound in bounds.values())]  # a bound matches only its own type
         if "pageToken" in request:
             last_value, last_actor = json.loads(request["pageToken"])
             last = _key(last_value), last_actor

@@ -66,7 +66,7 @@ def replay(path: str | os.PathLike[str], *, side_effects: bool = False) -> Any:
         for blob in path.with_suffix(".blobs").glob("*"):
             shutil.copyfile(blob, _uploads._local_directory() / blob.name)
         with _offline(_project.edition([function])):
-            replayed = _Replay(recording, _member(text, "arguments"), found)
+            replayed = _Replay(recording, text, found)
             with contextlib.nullcontext() if side_effects else _guarded():
                 return outside_loop(lambda: copy_context().run(replayed.run))
 
@@ -151,8 +151,9 @@ def _print_requests(changes: str) -> None:
 class _Replay:
     """One run of a recording. It also holds the call's checkpoint."""
 
-    def __init__(self, recording: Json, arguments: str, found: Callable[..., Any]) -> None:
-        self._recording, self._context, self._arguments, self._found = recording, recording["context"], arguments, found
+    def __init__(self, recording: Json, text: str, found: Callable[..., Any]) -> None:
+        self._recording, self._context, self._arguments, self._found = recording, recording["context"], _member(text, "arguments"), found
+        self._written = lambda: json.loads(text, parse_float=str)["context"].get("state")
         self._cls: type | None = found.cls if isinstance(found, Method) else None
         self._function: Callable[..., Any] = found.function if isinstance(found, Method) else found
         self._types = _signature.types(self._function, method=self._cls is not None)
@@ -229,7 +230,7 @@ class _Replay:
         originals = None if state is None else read_state(cls, state, _uploads.LocalStore(), _edition.own())
         activation = Activation(transaction, encode, store)
         activation.begin(transaction, state, (), lambda query: read_recorded(self._recording.get("map_reads", []), query))
-        activation.load(state, originals=originals)
+        activation.load(state, originals=originals, written=self._written)
         value = self._call(activation.instance)
         check_result(value)
         self._types.check_result(value)
@@ -253,6 +254,7 @@ class _Replay:
             tuple(_signature.routes(function)),
             self._types.check_result,
             subject=self._context.get("subject", ""),
+            written=self._written,
         )
         execution, turn = Execution(program, turn["seed"], turn.get("version", 1)), _codec.loads(json.dumps(turn))
         try:

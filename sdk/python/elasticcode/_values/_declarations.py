@@ -20,6 +20,7 @@ from ._models import Adapted, Model
 from ._records import Record, Struct
 from ._registry import REGISTERED
 from ._rejection import Rejected
+from ._spellings import StoredReading
 from ._tags import is_blob, is_data
 from ._types import ANY, DRY, Anything, Changed, Misfit, NeedsSpelling, Parsed, Reading, Type, Unreadable, Unsupported, article, same, walk
 from ._unions import Union
@@ -337,9 +338,9 @@ class State:
             if name[:1] != "_" and special_name(typing.get_origin(resolved := scope.resolve(hint)) or resolved) != "ClassVar"
         }
 
-    def read(self, stored: dict[str, Any], durable: bool, has_tags: bool = True) -> dict[str, Any]:
-        """Returns the declared values of a stored state, or raises Rejected."""
-        made, reading = {}, Reading(loads=True, durable=durable) if has_tags or durable else _PLAIN
+    def read(self, stored: dict[str, Any], durable: bool, has_tags: bool = True, written: abc.Callable[[], Any] = dict) -> dict[str, Any]:
+        """Returns the declared values of a stored state, or raises Rejected. written is as in StoredReading."""
+        made, reading = {}, StoredReading(stored, written, has_tags or durable, durable)
         for name, value in stored.items():
             try:
                 made[name] = self.attributes.get(name, ANY).read(value, reading)
