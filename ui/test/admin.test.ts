@@ -107,6 +107,7 @@ test("a source is added, explains why it fails, is drawn in the graph, and is de
   await button(page, "Pause").click();
   await button(page, "Resume").click();
   await button(page, "Pause").waitFor();
+  await button(page, "All pages").click();
   await page.getByRole("link", { name: "Flows", exact: true }).click();
   await page.getByRole("link", { name: "orders source, failing" }).click();
   await button(page, "Delete…").click();

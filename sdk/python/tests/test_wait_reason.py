@@ -1,8 +1,12 @@
 """The text that says what a call is waiting for."""
 
+import sys
 import unittest
+from pathlib import Path
 
-from elasticcode._results._wait_reason import wait_reason
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from elasticcode._results._wait_reason import wait_reason  # noqa: E402
 
 
 class WaitReason(unittest.TestCase):
