@@ -95,7 +95,7 @@ func TestThePrometheusExampleScrapesADefaultNetwork(t *testing.T) {
 			t.Fatalf("the example's scrape got status %d: %s", status, metrics)
 		}
 		return strings.Contains(metrics, `processor="echo",state=`) && strings.Contains(metrics, "\nflow_source_lag{") &&
-			strings.Contains(metrics, "\nflow_backup_lag_seconds ")
+			strings.Contains(metrics, "\nflow_backup_lag_seconds ") && strings.Contains(metrics, "\nflow_processor_slots{")
 	})
 	for _, name := range regexp.MustCompile(`flow_\w+`).FindAllString(string(read(dir, example.RuleFiles[0])), -1) {
 		if !strings.Contains(metrics, "\n"+name+" ") && !strings.Contains(metrics, "\n"+name+"{") {

@@ -76,22 +76,28 @@ func (f *demandFigures) ofController(to scrape) {
 	}
 }
 
-// ofUnserved exports the calls of an external processor that have no node, by Celery queue if it has any.
+// ofUnserved exports the calls of a processor that have no external node, by Celery queue if it has any.
+// A series is 0 while its calls are served, so that it exists before an alert needs it.
 func (f *demandFigures) ofUnserved(to scrape, p *messages.ProcessorDemand) {
-	for _, q := range p.Queues {
-		if q.NoNode && q.Runnable > 0 {
-			to.put(f.unserved, float64(q.Runnable), p.Processor, q.Queue)
+	put := func(queue string, runnable float64, noNode bool) {
+		if !noNode {
+			runnable = 0
 		}
+		to.put(f.unserved, runnable, p.Processor, queue)
 	}
-	if len(p.Queues) > 0 || p.Runnable == 0 {
-		return
+	for _, q := range p.Queues {
+		put(q.Queue, float64(q.Runnable), q.NoNode)
 	}
+	if len(p.Queues) == 0 {
+		put("", float64(p.Runnable), p.Runnable > 0 && f.isVacant(p.Processor))
+	}
+}
+
+func (f *demandFigures) isVacant(processor string) bool {
 	vacant, _ := replica.Read(f.node.Model, func(view kv.View) bool { // a replica that cannot be read reports nothing
-		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, p.Processor)
+		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, processor)
 		_, vacant := model.VacancyOf(view, o, "")
 		return vacant
 	})
-	if vacant {
-		to.put(f.unserved, float64(p.Runnable), p.Processor, "")
-	}
+	return vacant
 }
