@@ -19,6 +19,9 @@ const markStart, markEnd, maxMarkFields = "\x1b_F", "\x1b\\", 2 << 10
 // LogHandler returns a handler that writes each record with the context of a call to that call's
 // log, with its level and attributes. It passes other records to fallback, which also decides which
 // levels are enabled.
+//
+// If you pass the result to slog.SetDefault, fallback must not be the handler of slog's initial default
+// logger, because slog then deadlocks. Use one such as slog.NewTextHandler.
 func LogHandler(fallback slog.Handler) slog.Handler {
 	return logHandler{fallback: fallback, find: attemptOf}
 }

@@ -46,6 +46,7 @@ type Node struct {
 
 // Start starts a node that runs the handlers. It returns when the network has accepted the program's
 // version, even if another version is still current. Until then, it waits for the other servers.
+// [Node.Ready] can still be false for a moment.
 //
 // When ctx ends, the node stops. It first lets the requests of its client complete, for up to five
 // seconds. It then takes no more calls, and gives the running ones [Config.StopGrace].
