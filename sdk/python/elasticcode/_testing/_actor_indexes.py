@@ -26,13 +26,14 @@ class Indexes:
     """The indexes of one class."""
 
     def __init__(self, functions: Mapping[str, Any], states: Mapping[tuple[str, str], str], name: str) -> None:
-        cls = next((f.cls for socket, f in functions.items() if isinstance(f, Method) and socket.rpartition(".")[0] == name), None)
-        if cls is None:
+        # A test can give a class's sockets other names. Its states are stored under its own.
+        method = next((f for socket, f in functions.items() if isinstance(f, Method) and name in (f.actor, socket.rpartition(".")[0])), None)
+        if method is None:
             raise NotFound(f"the actor class {name} is not among the functions of testing.local")
-        settings = vars(cls).get("__actor_settings__", {})
+        settings = vars(method.cls).get("__actor_settings__", {})
         index, self._unique = ([*filter(None, settings.get(setting, "").split(","))] for setting in ("index", "unique"))
         self._attributes, self._defaults = sorted({*index, *self._unique}), json.loads(settings.get("index_defaults", "{}"))
-        self._name, self._states = name, states
+        self._name, self._states = method.actor, states
 
     def _values(self, attribute: str) -> Iterator[tuple[str, Any]]:
         for (name, actor), state in list(self._states.items()):
