@@ -48,7 +48,11 @@ SECTIONS = (
     ),
     ("Hooks of apps", "elasticcode", "_lifecycle.on_start _lifecycle.around_call"),
     ("Webhooks", "elasticcode", "_functions._webhook.webhook _functions._webhook.Request _functions._webhook.Response"),
-    ("Durable functions", "elasticcode", "_functions._durable.durable _functions._steps.step _results._events.Event _functions._durable.continue_as_new _functions._durable.patched"),
+    (
+        "Durable functions",
+        "elasticcode",
+        "_functions._durable.durable _functions._steps.step _results._events.Event _functions._durable.continue_as_new _functions._durable.patched",
+    ),
     ("Inside a function", "elasticcode", "call.task call.this_call call.Call errors.Retry"),
     (
         "Errors",
