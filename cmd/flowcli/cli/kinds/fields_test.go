@@ -32,6 +32,7 @@ var systemFields = map[string]string{
 	"processor.locked_by":           "set with --lock",
 	"processor.previous_commit":     "set by the network",
 	"processor.rolled_back":         "set by rollback",
+	"socket.expected":               "set by a call that waits for its code",
 	"socket.task":                   "follows from processor and function",
 	"plug.processor":                "follows from the source",
 	"plug.added":                    "noted by the network",
