@@ -172,8 +172,9 @@ func TestMetricsFollowCalls(t *testing.T) {
 
 // bounded are the labels that a metric may have: each has few values, sinks 32 at most.
 // --metrics-sockets limits the number of sockets.
-// A processor has five series, and a scheduler has two for each of its resources.
-var bounded = regexp.MustCompile(`^(group|state|what|part|version|quantile|sink|source|outcome|socket|processor|kind|scheduler|resource)$`)
+// A processor has five series, and one for each Celery queue, which the limit on its sockets bounds.
+// A scheduler has two for each of its resources.
+var bounded = regexp.MustCompile(`^(group|state|what|part|version|quantile|sink|source|outcome|socket|processor|kind|scheduler|resource|queue)$`)
 
 // checkFamily holds a metric against the conventions: a help, units in full, _total
 // behind counters alone.
