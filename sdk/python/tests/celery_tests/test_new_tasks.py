@@ -25,8 +25,9 @@ PROJECT = '[tool.elasticcode]\napp = "{}"\nedition = 3\n'
 running = SimpleNamespace(stack=contextlib.ExitStack())
 
 
-def setUpModule():
-    unittest.addModuleCleanup(running.stack.close)
+def start_network(test):
+    """Starts a network for one test, because two Celery apps without a prefix cannot share one."""
+    test.addCleanup(running.stack.close)
     os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
     running.node = node = running.stack.enter_context(testing.node())
     with zipfile.ZipFile(node.directory / backend.build_wheel(str(node.directory))) as wheel:
@@ -105,6 +106,8 @@ class Release:
 class Unchanged(unittest.TestCase):
     """These programs behave as they did before calls could wait for their code."""
 
+    setUp = start_network
+
     def test_a_program_can_fall_back_on_not_found(self):
         source = "from elasticcode import task\n@task\ndef old(): pass\n"
         Release("plain", "v1", source, table=True).start()
@@ -119,6 +122,8 @@ class Unchanged(unittest.TestCase):
 
 
 class NewTasks(unittest.TestCase):
+    setUp = start_network
+
     def test_celery_tasks_wait_for_their_release(self):
         first = Release("store", "v1", celery_tasks("old"), installed=True).start()
         self.assertEqual(first.run("old.delay(0)", CELERY_RESULT_BACKEND=""), ("", ""))  # only the URL names Flow
