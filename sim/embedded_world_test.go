@@ -11,7 +11,9 @@ import (
 
 func TestEmbeddedServersSurviveKillsAndARollingDeploy(t *testing.T) {
 	t.Parallel()
-	o := Options{Seed: 1, Nodes: 3, Workers: 1, Embedded: true, For: Settle + 25*time.Second, Callers: 1, Calls: 1, Script: []Event{
+	flow := StatefulFlow()
+	flow.Stateful = 1 // one client keeps calling through all faults
+	o := Options{Seed: 1, Nodes: 3, Workers: 1, Embedded: true, Flow: flow, For: Settle + 25*time.Second, Callers: 1, Script: []Event{
 		{At: 2 * time.Second, Kind: faultKill, Node: 1, For: time.Second},
 		{At: 4 * time.Second, Kind: operationRolling, For: 1500 * time.Millisecond},
 		{At: 16 * time.Second, Kind: faultKill, Node: 0, For: time.Second},
