@@ -39,7 +39,7 @@ async function visit(path: string, { colorScheme = "light", search = false }: { 
 test("search finds the right guide, and nothing is requested from another host", async () => {
   const { page, foreign } = await visit("/", { search: true });
   const box = page.getByRole("textbox", { name: "Search" });
-  for (const [word, guide] of Object.entries({ idempotency: "/guides/retries/", backup: "/operations/backup/", Kafka: "/guides/sources/" })) {
+  for (const [word, guide] of Object.entries({ idempotency: "/guides/execution/", backup: "/operations/backup/", Kafka: "/guides/sources/" })) {
     await box.fill(word); // typing it would also show the results of its prefixes
     await box.press("End");
     const found = await page.locator(`.md-search-result__item:first-child a[href*="h=${word}" i]`).first().getAttribute("href");
