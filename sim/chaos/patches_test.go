@@ -10,7 +10,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// screenedOrders has a condition in the place of SCREENS.
+// screenedOrders has a condition instead of SCREENS.
 const screenedOrders = `import elasticcode
 from elasticcode import durable, event, step
 

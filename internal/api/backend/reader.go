@@ -40,6 +40,17 @@ func (r *Reader) Latest(ctx context.Context, after *messages.Position, read func
 	return r.View(ctx, read)
 }
 
+// Query performs a linearizable read of a group.
+func (r *Reader) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	q.Group = uint32(group)
+	if q.Index, err = r.Index(ctx, group, nil); err != nil {
+		return nil, err
+	}
+	return r.cluster.Query(ctx, q)
+}
+
 // Partitions gives the groups that hold calls, as this node's replica of the
 // model knows them; one that has just joined and knows none asks the leader.
 func (r *Reader) Partitions(ctx context.Context) (groups []messages.GroupID, err error) {

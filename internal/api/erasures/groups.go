@@ -37,14 +37,8 @@ type live struct{ *Service }
 func (live) Frozen() bool { return false }
 
 // Query performs a linearizable read of a partition.
-func (s live) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
-	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
-	defer cancel()
-	q.Group = uint32(group)
-	if q.Index, err = s.reads.Index(ctx, group, nil); err != nil {
-		return nil, err
-	}
-	return s.cluster.Query(ctx, q)
+func (s live) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	return s.reads.Query(ctx, group, q)
 }
 
 // AwaitDelivery waits until a partition has delivered the messages that are in its outboxes now.

@@ -68,19 +68,6 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 	return response, s.write(ctx, class, m, changed, results)
 }
 
-// latest reads partitions linearizably.
-type latest struct{ *Service }
-
-func (s latest) Query(ctx context.Context, group messages.GroupID, q *messages.QueryRequest) (_ *messages.QueryResponse, err error) {
-	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
-	defer cancel()
-	q.Group = uint32(group)
-	if q.Index, err = s.reads.Index(ctx, group, nil); err != nil {
-		return nil, err
-	}
-	return s.cluster.Query(ctx, q)
-}
-
 // compare returns the outcomes for the actors as they are now. The partition decides again when it writes one.
 func (s *Service) compare(ctx context.Context, class *selection.Class, m *messages.ImportRequest, actors []*messages.ActorData) ([]*messages.ImportResult, error) {
 	results, index := make([]*messages.ImportResult, len(actors)), make(map[string]int, len(actors))
@@ -95,7 +82,7 @@ func (s *Service) compare(ctx context.Context, class *selection.Class, m *messag
 		}
 	}
 	stored := map[int]*export.Digest{} // of the actors whose state and reminders are the same
-	err := class.Read(ctx, latest{s}, ids, states, func(a *messages.ActorData, now int64) error {
+	err := class.Read(ctx, s.reads, ids, states, func(a *messages.ActorData, now int64) error {
 		i := index[a.ActorId]
 		if r := results[i]; r.Outcome == messages.ImportOutcome_IMPORT_STAGED { // otherwise a has further entries
 			if r.Outcome = calls.ImportOutcome(a, m.ReplaceUntil); a.Taken != "" && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
