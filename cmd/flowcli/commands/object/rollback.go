@@ -54,6 +54,7 @@ On external nodes, the previous version takes over as soon as one of its nodes i
 			return noteVersionRollback(cmd.Context(), c, net, after)
 		}
 		noteRollback(c, before.Object, after.Object)
+		warnAboutOpenCalls(cmd.Context(), c, net, before.Object)
 		if o := after.Object; !*noWait && o.RequestedStatus == "running" && o.Enabled {
 			ctx, cancel := timeout.WithTimeout(cmd.Context())
 			defer cancel()
@@ -87,6 +88,31 @@ func noteRollback(c *cli.CLI, before, after *messages.Object) {
 		c.Notef("processor %s: ended the update to commit %s; commit %s keeps running", after.Name, view.ShortHash(was.ResolvedCommit), now)
 	default:
 		c.Notef("processor %s: rolling back from commit %s to %s", after.Name, view.ShortHash(was.ResolvedCommit), now)
+	}
+}
+
+// warnAboutOpenCalls warns if durable calls of the commit that is rolled back can still call actors,
+// which now run the earlier code. It ignores errors, because the rollback needs no permission to list calls.
+func warnAboutOpenCalls(ctx context.Context, c *cli.CLI, net *client.Client, before *messages.Object) {
+	was := before.GetProcessor()
+	if was.RolledBack {
+		return
+	}
+	var sockets []*messages.Object
+	_, err := cli.ForEachObject(ctx, net, &messages.ListRequest{Kind: messages.Kind_KIND_SOCKET, Filter: "processor=" + before.Name}, cli.MaxListed,
+		func(o *messages.Object) { sockets = append(sockets, o) })
+	if err != nil || !slices.ContainsFunc(sockets, func(o *messages.Object) bool { return o.GetSocket().GetKind().Method() }) {
+		return
+	}
+	for _, o := range sockets {
+		if !o.GetSocket().GetKind().Durable() {
+			continue
+		}
+		open, err := net.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Name, Unfinished: true, Rows: messages.MaxPageRows, NoTotal: true})
+		if err == nil && slices.ContainsFunc(open.Calls, func(call *messages.CallInfo) bool { return call.Commit == was.ResolvedCommit }) {
+			c.Notef("warning: %s has unfinished calls on commit %s, but actors now run the earlier code; "+
+				"such a call fails if it needs a newer method or argument", o.Name, view.ShortHash(was.ResolvedCommit))
+		}
 	}
 }
 

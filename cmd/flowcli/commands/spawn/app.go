@@ -133,7 +133,7 @@ func (s *spawning) awaitSockets(ctx context.Context, timeout *flagvalue.Duration
 		switch {
 		case o.GetSocket().GetDeleting():
 		case retired[o.GetSocket().GetFunction()]:
-			s.c.Notef("socket %s: its function was removed, but the socket is kept for unfinished durable calls or workflows; delete it later with spawn --prune", o.Name)
+			s.noteKept(o, "durable calls or workflows")
 		default:
 			if s.sockets = append(s.sockets, o.Name); wait {
 				s.warnAboutSchedule(ctx, o)

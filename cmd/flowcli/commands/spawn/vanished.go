@@ -171,9 +171,19 @@ func (s *spawning) keepFor(ctx context.Context, users string, vanished []*messag
 				return err
 			}
 		}
-		s.c.Notef("socket %s: its function was removed, but the socket is kept for unfinished %s; delete it later with spawn --prune", o.Name, users)
+		s.noteKept(o, users)
 	}
 	return nil
+}
+
+// noteKept reports a socket whose function was removed. Pinned calls can still use a task, but not a method.
+func (s *spawning) noteKept(socket *messages.Object, users string) {
+	if socket.GetSocket().GetKind().Method() {
+		s.c.Notef("warning: the method %s was removed, and actors run only the current code; unfinished %s fail if they call it, "+
+			"so deploy it again if they need it, or delete its socket later with spawn --prune", socket.Name, users)
+		return
+	}
+	s.c.Notef("socket %s: its function was removed, but the socket is kept for unfinished %s; delete it later with spawn --prune", socket.Name, users)
 }
 
 // checkRemovedClasses returns an error if new code lacks a class whose actors have state. The network
