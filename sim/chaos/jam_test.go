@@ -28,8 +28,11 @@ const (
 	jamBound    = "3"
 	jamDiamonds = 4
 	jamCycles   = 3
-	jamCalls    = 40  // to each of the other sources
-	jamLone     = 120 // to each side of a gate, one side after the other
+	jamCalls    = 40 // to each of the other sources
+
+	// jamLone is the number of calls to each side of a gate, one side after the other. The gate and the
+	// mailbox before it can each exceed their limit by a slot's prefetched calls.
+	jamLone = 4 * messages.MaxWindow
 )
 
 // TestJam: nothing stands still for good that is not fed on one side only, what

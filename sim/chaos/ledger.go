@@ -19,7 +19,7 @@ import (
 // network.
 const Patience = 10 * time.Second
 
-// checkLimit is how long a ledger may be read back.
+// checkLimit is the timeout for reading back one call. A faster or longer run has more of them.
 const checkLimit = 2 * time.Minute
 
 // Ledger keeps what callers sent and what they were told, outside of what can
@@ -142,8 +142,10 @@ func (l *Ledger) failed(err error) {
 // Check reads every call again and gives all that is not as the callers were
 // told: each finished, once, with its result; and no caller saw an error.
 func (l *Ledger) Check(ctx context.Context, prefix string) error {
-	ctx, cancel := context.WithTimeout(ctx, checkLimit)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stuck := time.AfterFunc(checkLimit, func() { cancel(context.DeadlineExceeded) })
+	defer stuck.Stop()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.errs) > 0 {
@@ -156,6 +158,7 @@ func (l *Ledger) Check(ctx context.Context, prefix string) error {
 	defer c.Close()
 	ids := map[string]bool{}
 	for i, e := range l.calls {
+		stuck.Reset(checkLimit)
 		want := `"` + prefix + e.arg + `"`
 		call, err := c.GetCall(ctx, e.id, false)
 		switch {
