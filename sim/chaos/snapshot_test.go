@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
 )
 
 // arrival is how long a snapshot may be on its way to a node that has started.
@@ -23,7 +24,7 @@ func TestLaggardGetsASnapshotAndStartsOverWhenKilled(t *testing.T) {
 	drill(t)
 	w, repository := started(t, 3, "--snapshot-bytes", "1048576")
 	quickstart(t, w, repository)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*soon)
 	defer cancel()
 	laggard := w.Nodes[2]
 	laggard.Kill()
@@ -82,22 +83,22 @@ func TestLaggardGetsASnapshotAndStartsOverWhenKilled(t *testing.T) {
 		t.Error("the snapshot's file is left behind")
 	}
 
-	// What it has must be seen by asking it while it leads.
-	for range 12 {
-		leader := leaderOf(t, w)
-		if leader == laggard {
-			finished(ctx, t, c, ids)
-			return
+	// Its data is read while it leads. It must win an election if the other follower lacks an entry.
+	first, err := messages.ParseCallID(ids[0])
+	Succeeds(t, err)
+	l, group := labOn(t, w, repository).shared(), uint32(first.Partition())
+	if name := l.Leader(group); name != laggard.Name {
+		leader, follower := w.Nodes[0], w.Nodes[1]
+		if name != leader.Name {
+			leader, follower = follower, leader
 		}
+		follower.Kill()
+		submitLarge(ctx, t, c, 1)
 		leader.Kill()
-		if err := leader.Start(); err != nil {
-			t.Fatal(err)
-		}
-		if err := w.WaitReady(ctx, 1); err != nil {
-			t.Fatal(err)
-		}
+		Succeeds(t, follower.Start())
+		Succeeds(t, Until(ctx, "the laggard to lead", func() bool { return l.Leader(group) == laggard.Name }))
 	}
-	t.Error("the node never led")
+	finished(ctx, t, c, ids)
 }
 
 // applied is how far a node's replicas have come, as it says itself.
