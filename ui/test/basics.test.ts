@@ -183,6 +183,9 @@ test("a one-megabyte line is shown in full without widening the page", async () 
   const page = await visit(`/ui/calls/${id}`);
   await page.getByRole("button", { name: /^Show the other/ }).click();
   assert.ok((await page.locator(".long pre").textContent()) === `"${line}"`);
+  assert.equal(await page.locator(".long .text-block").count(), 51);
+  await page.locator(".long pre").selectText();
+  assert.ok((await page.evaluate(() => getSelection()?.toString())) === `"${line}"`, "copying changes the text");
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 1280);
   await done(page);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { patchOf } from "../src/code/patch.js";
+import { blocksOf } from "../src/common/blocks.js";
 import { csvLine } from "../src/common/csv.js";
 import { keepLineEndings } from "../src/common/line-endings.js";
 
@@ -9,6 +10,12 @@ test("an edit keeps the text's line endings", () => {
     ["a\nb", "a\nb\nc", "a\nb\nc"], ["a\r\nb", "a\nb\nc", "a\r\nb\r\nc"], ["a\r\nb\r\n", "ab\n", "ab\r\n"], ["a\r\n", "a\n\n", "a\r\n\r\n"], ["a\r\n", "", ""],
     ["a\nb\r\nc\rd\n", "a\nB\nc\nd\n", "a\nB\r\nc\rd\n"], ["a\r\na\r\n", "a\n", "a\r\n"],
   ] as const) assert.equal(keepLineEndings(before, edited), expected, JSON.stringify([before, edited]));
+});
+
+test("long text is divided after line breaks, and never inside a surrogate pair", () => {
+  for (const expected of [[""], ["a\nbc"], ["abcd", "efgh", "i"], ["a\n", "bcde", "\nf"], ["a\nb\n", "c"], ["abc", "😀d"], ["ab😀", "c"]]) {
+    assert.deepEqual(blocksOf(expected.join(""), 4), expected);
+  }
 });
 
 test("CSV marks formulas as text, and leaves numbers and other text unchanged", () => {

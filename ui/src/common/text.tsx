@@ -1,4 +1,5 @@
 import { useMemo, useState, type ReactNode } from "react";
+import { blocksOf } from "./blocks";
 import { tokensOf } from "./json";
 
 /** Invisible and bidirectional control characters, which can disguise one text as another. */
@@ -53,6 +54,8 @@ export function LongText({ children, tail = false }: { children: string; tail?: 
   const [showAll, setShowAll] = useState(false);
   const cut = !showAll && children.length > initialLength;
   const shown = cut ? (tail ? children.slice(-initialLength) : children.slice(0, initialLength)) : children;
+  // The time that Chromium takes to lay out a block grows with the square of its length.
+  const blocks = blocksOf(shown, initialLength);
   const more = cut && (
     <button type="button" className="quiet" onClick={() => setShowAll(true)}>
       Show the other {(children.length - initialLength).toLocaleString()} characters
@@ -61,7 +64,7 @@ export function LongText({ children, tail = false }: { children: string; tail?: 
   return (
     <div className="long" tabIndex={shown.length > 600 ? 0 : undefined}>
       {tail && more}
-      <pre dir="auto">{visible(shown)}</pre>
+      <pre dir="auto">{blocks.length === 1 ? visible(shown) : blocks.map((block, i) => <span key={i} className="text-block">{visible(block)}</span>)}</pre>
       {!tail && more}
     </div>
   );
