@@ -230,7 +230,7 @@ func mutations() []mutation {
 		{bug: plant.KeyIgnoresRepair, pkg: "sim", test: orderWalk},
 
 		{bug: plant.ImportOverwrites, corpus: "imports.json"},
-		{bug: plant.StaleIndexEntry, corpus: "indexes.json"},
+		{bug: plant.StaleIndexEntry, corpus: "long/indexes.json"},
 		{bug: plant.OldVersionTakesOver, corpus: "external.json"},
 		{bug: plant.StaleManifestWins, pkg: "internal/state/model", test: "TestSocketsOfAServingAppMatchItsManifest"},
 		{bug: plant.CommitIgnoresParent, pkg: "internal/state/model", test: "TestConcurrentEditorsLoseNoCommit"},

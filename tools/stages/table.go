@@ -11,6 +11,11 @@ const (
 	withBrokers = `/TestReal[A-Z]`
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
+	// These test large inputs, and take several times as long with the race detector.
+	// The stage unit always runs them, and the stage race only in `make long`.
+	slowUnderRace = `^Test(RandomStatementsMatchOrdinaryTables|RandomDocumentsRoundTrip|ExportAndImportGiveEqualActors|` +
+		`CacheGrowsWithTheIndexes|DeadLetterIsEditedToAsMuchAsACallMayHave|LargeDataIsPublished|LargeToolResultsAreTruncated|` +
+		`DataOverTheLimitIsRefused|LongStringsMatchProtojson|BulkRequestsMatchProtojson|TopologyFindsWhatWaitsAmongThousands)$`
 
 	slowPython      = `^test_(fidelity|reproduce|marker|value_comparison)$`
 	frameworkPython = `^test_(frameworks|anyio)$`
@@ -35,7 +40,7 @@ var stages = []stage{
 	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
 	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
 	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
-		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ` + raced},
+		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ${SHORT:+-skip '` + slowUnderRace + `'} ` + raced},
 	// Go's test cache cannot see that these tests start a node.
 	{name: "go-sdk", suite: check, about: "the Go SDK and its example project, against a node", after: []string{"binaries"},
 		each: goModules, script: goModuleTest},
