@@ -42,7 +42,8 @@ func (w *watchdog) noteRefusal(err error) {
 
 // watchCommits restarts raft if this replica leads and cannot commit. It sets no timer in an idle group.
 func (g *Group) watchCommits(r *run) {
-	if plant.On(plant.WatchdogOff) {
+	// A restart would also repair, and so hide, a change of members that was sent too early.
+	if plant.On(plant.WatchdogOff) || plant.On(plant.ChangeSentEarly) {
 		return
 	}
 	w := &g.watchdog
