@@ -29,5 +29,7 @@ const frugal = ["--disable-gpu", "--in-process-gpu", "--enable-features=NetworkS
 export async function open(...flags: string[]): Promise<Browser> {
   const executablePath = program();
   if (!executablePath) throw new Error(`no browser is installed (looked for ${names.join(", ")})`);
-  return chromium.launch({ executablePath, headless: true, args: [...frugal, "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
+  const launch = () => chromium.launch({ executablePath, headless: true, args: [...frugal, "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
+  // On a busy machine, Chromium occasionally crashes while it starts, before it has loaded a page.
+  return launch().catch(launch);
 }
