@@ -10,6 +10,9 @@ import (
 )
 
 func TestEmbeddedServersSurviveKillsAndARollingDeploy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("`make long` runs it")
+	}
 	t.Parallel()
 	flow := StatefulFlow()
 	flow.Stateful = 1 // one client keeps calling through all faults

@@ -119,6 +119,9 @@ func simulate(t *testing.T, g *Guest, o Options) *Result {
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	t.Parallel()
 	o := Options{Seed: seed(), Nodes: 3, For: Settle + 10*time.Second, Faults: Kinds(), Buggify: Points(), Snapshot: DefaultSnapshot}
+	if testing.Short() {
+		o = o.light()
+	}
 	g := guest(t) // first, so that the other process finds it compiled
 	other := make(chan string)
 	go func() { other <- onOneProcessor(t, o) }()

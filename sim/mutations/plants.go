@@ -229,7 +229,7 @@ func mutations() []mutation {
 		{bug: plant.RepairIgnoresCode, pkg: "sim", test: orderWalk},
 		{bug: plant.KeyIgnoresRepair, pkg: "sim", test: orderWalk},
 
-		{bug: plant.ImportOverwrites, corpus: "imports.json"},
+		{bug: plant.ImportOverwrites, corpus: "long/imports.json"},
 		{bug: plant.StaleIndexEntry, corpus: "long/indexes.json"},
 		{bug: plant.OldVersionTakesOver, corpus: "external.json"},
 		{bug: plant.StaleManifestWins, pkg: "internal/state/model", test: "TestSocketsOfAServingAppMatchItsManifest"},

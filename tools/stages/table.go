@@ -11,11 +11,12 @@ const (
 	withBrokers = `/TestReal[A-Z]`
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
-	// These test large inputs, and take several times as long with the race detector.
+	// These test large inputs or many cases, and take several times as long with the race detector.
 	// The stage unit always runs them, and the stage race only in `make long`.
 	slowUnderRace = `^Test(RandomStatementsMatchOrdinaryTables|RandomDocumentsRoundTrip|ExportAndImportGiveEqualActors|` +
 		`CacheGrowsWithTheIndexes|DeadLetterIsEditedToAsMuchAsACallMayHave|LargeDataIsPublished|LargeToolResultsAreTruncated|` +
-		`DataOverTheLimitIsRefused|LongStringsMatchProtojson|BulkRequestsMatchProtojson|TopologyFindsWhatWaitsAmongThousands)$`
+		`DataOverTheLimitIsRefused|LongStringsMatchProtojson|BulkRequestsMatchProtojson|TopologyFindsWhatWaitsAmongThousands|` +
+		`APurgeCopiesFewValuesAtOnce|WhatIsWrittenIsRewrittenOnce|SegmentTornWhileSealing|DamagedFramingIsReportedAsLostState)$`
 
 	slowPython      = `^test_(fidelity|reproduce|marker|value_comparison)$`
 	frameworkPython = `^test_(frameworks|anyio)$`
@@ -54,8 +55,6 @@ var stages = []stage{
 		each: uiFiles, script: `[ "$SHORT" ] || export SIZES=${SIZES-5000x1000000}; ` + browserTest("all") + ` ${1//,/ }`},
 	{name: "brokers", suite: check, about: "sources and publishing with Kafka, RabbitMQ, SQS and PostgreSQL", after: []string{"e2e-build", "python-env", "programs-env", "kafka-env"},
 		each: matching(e2eTests, withBrokers), script: e2eTest},
-	{name: "kubernetes", suite: check, about: "the Helm chart on a real control plane", after: []string{"programs-env"},
-		script: goTest + ` -v -count=1 -tags kubernetes,grpcnotrace ./sim/kubernetes`},
 	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
 		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
 	// The journey finds the SDK beside the folder of the programs.
@@ -120,6 +119,8 @@ var stages = []stage{
 
 	{name: "flownode-race", suite: long, about: "the node as a Go library, with cgo and the race detector", heavy: true, after: []string{"binaries", "race-build"},
 		script: raceFlags + `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
+	{name: "kubernetes", suite: long, about: "the Helm chart on a real control plane", after: []string{"programs-env"},
+		script: goTest + ` -v -count=1 -tags kubernetes,grpcnotrace ./sim/kubernetes`},
 	{name: "go-get", suite: long, about: "a new Go module that gets flownode from git, and from make dist", heavy: true, after: []string{"binaries"},
 		script: `GOGC=400 ` + goTest + ` -v -count=1 -tags e2e,grpcnotrace -run NewModule ./cmd/dist`},
 	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
