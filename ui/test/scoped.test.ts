@@ -158,6 +158,7 @@ describe("end users", { skip: missing && "nginx is not installed" }, () => {
     await Promise.all([...renewals, until("the creator's token is revoked", revoke)]);
     await say(ada, "Our tokens were renewed.");
 
+    await until("the network tolerates a node failure", async () => (await network.call("Objects/GetNetwork", {})).lossesTolerated === 1);
     let name = "";
     await until("the partition has a leader", async () => Boolean((name = (await network.call("Objects/GetNetwork", {})).groups?.at(-1)?.leader ?? "")));
     const leader = { alpha: network, beta, gamma }[name];

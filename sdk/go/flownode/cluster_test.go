@@ -34,6 +34,11 @@ func TestThreeCopiesCountExactlyThroughKillsAndARollingDeploy(t *testing.T) {
 	for _, p := range programs {
 		p.started()
 	}
+	servers := admin(t, addresses...)
+	until(t, "the network tolerates a failure", func() bool {
+		info, _ := servers.Network(t.Context())
+		return info.GetLossesTolerated() == 1
+	})
 
 	var mu sync.Mutex
 	var totals []int
@@ -90,5 +95,5 @@ func TestThreeCopiesCountExactlyThroughKillsAndARollingDeploy(t *testing.T) {
 		}
 	}
 	equal(t, must(Add.Run(t.Context(), must(flow.NewClient(flow.Config{Addresses: addresses})), "c", 0)), len(totals))
-	contains(t, must(admin(t, addresses...).Get(t.Context(), messages.Kind_KIND_PROCESSOR, "shop")).Object.GetProcessor().ResolvedCommit, "v2~")
+	contains(t, must(servers.Get(t.Context(), messages.Kind_KIND_PROCESSOR, "shop")).Object.GetProcessor().ResolvedCommit, "v2~")
 }
