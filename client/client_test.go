@@ -160,6 +160,55 @@ func TestContextEndsTheTries(t *testing.T) {
 	}
 }
 
+func TestNothingIsSentAfterTheContextHasEnded(t *testing.T) {
+	const rounds = 200
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, ended := range []context.Context{cancelled, within(t, 0)} {
+		n := newNetwork()
+		a := start(t, n)
+		var received atomic.Int32
+		a.refuse = func() error { received.Add(1); return nil }
+		c := connectTo(t, client.Options{Connections: 1}, a)
+		for i := range rounds {
+			for _, ctx := range []context.Context{ended, t.Context()} { // the second keeps connections open
+				_, runErr := c.Run(ctx, "echo", 1)
+				_, createErr := c.Create(ctx, &messages.Object{Id: "id", Name: "name"})
+				if !errors.Is(runErr, ctx.Err()) || !errors.Is(createErr, ctx.Err()) {
+					t.Fatalf("round %d: got %v and %v, want %v", i, runErr, createErr, ctx.Err())
+				}
+			}
+		}
+		if got := received.Load(); got != 2*rounds {
+			t.Errorf("%v: the node received %d requests, want %d", ended.Err(), got, 2*rounds)
+		}
+	}
+}
+
+func TestCancelledCallsDoNotJoinOthersOnTheirStream(t *testing.T) {
+	const callers, rounds = 8, 100
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	n := newNetwork()
+	c := connectTo(t, client.Options{Connections: 1}, start(t, n))
+	var running sync.WaitGroup
+	for range callers {
+		running.Go(func() {
+			for range rounds {
+				for _, ctx := range []context.Context{cancelled, t.Context()} {
+					if _, err := c.Run(ctx, "echo", 1); !errors.Is(err, ctx.Err()) {
+						t.Errorf("got %v, want %v", err, ctx.Err())
+					}
+				}
+			}
+		})
+	}
+	running.Wait()
+	if calls, _ := n.counts(); calls != callers*rounds {
+		t.Errorf("the node received %d calls, want %d", calls, callers*rounds)
+	}
+}
+
 func TestDiscoveryFindsNodesWhenThoseKnownAreGone(t *testing.T) {
 	n := newNetwork()
 	a, b := start(t, n), start(t, n)

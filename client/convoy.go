@@ -95,6 +95,9 @@ func startConvoy(open func(context.Context) *connect.BidiStreamForClient[message
 // call sends a call and waits for its answer. taken is false when there is no
 // place: the call goes by itself then.
 func (v *convoy) call(ctx context.Context, m *messages.RunRequest) (info *messages.CallInfo, taken bool, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, true, err
+	}
 	answer := make(chan *messages.StreamResponse, 1)
 	tag, taken := v.add(m, answer)
 	if !taken {

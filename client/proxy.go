@@ -18,7 +18,20 @@ const maxRedirects = 5
 type httpClient struct{ client *http.Client }
 
 func newHTTPClient(transport http.RoundTripper) httpClient {
-	return httpClient{&http.Client{Transport: transport, CheckRedirect: checkRedirect}}
+	return httpClient{&http.Client{Transport: checksContext{transport}, CheckRedirect: checkRedirect}}
+}
+
+// checksContext does not send a request whose context has ended. An open connection would send it.
+type checksContext struct{ http.RoundTripper }
+
+func (t checksContext) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := r.Context().Err(); err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // a RoundTripper must close it
+		}
+		return nil, err
+	}
+	return t.RoundTripper.RoundTrip(r)
 }
 
 func (h httpClient) Do(r *http.Request) (*http.Response, error) {
