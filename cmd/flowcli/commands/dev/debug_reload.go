@@ -81,6 +81,8 @@ func (d *development) stopDebugger(nodeStays bool) {
 	if d.debugger.close(); !restores {
 		return
 	}
+	// A request of an interrupted reload can arrive after the first stop, and start the processor in the session.
+	_ = d.control(ctx, "stop", d.debugged) // if the node is down, the next request reports that
 	if err := d.control(ctx, "start", d.debugged); err != nil {
 		d.c.PrintError(command.WithHint(err, "the processor is stopped; run: "+d.flowcli()+" proc start "+d.debugged))
 	}
