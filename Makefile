@@ -5,7 +5,8 @@ GO      ?= go
 export CGO_ENABLED = 0
 # With -trimpath, all clones share the same entries in Go's build cache.
 # The OTLP exporter imports gRPC. Without gRPC's debug pages, the node is 13 MB smaller.
-export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath -tags=grpcnotrace)
+# The linker discards debug information, so the compiler need not write it.
+export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false)
 # The compiler and linker take about a fifth less time when they collect garbage less often.
 COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell cat VERSION)+$(shell git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
