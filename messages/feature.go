@@ -52,7 +52,7 @@ package messages
 //	   once: a workflow keeps what runs it again, and its rest is done once
 //	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
 //	9  and later: see the constants with each value
-const FeatureLevel = 13
+const FeatureLevel = 14
 
 // These constants give the first level of each feature, in ascending order. A released value never changes.
 const (
@@ -401,4 +401,13 @@ const (
 	LevelImports = 13
 	// LevelIndexes is the first level with indexes of actors.
 	LevelIndexes = 13
+
+	// LevelForming is the first level at which a new network serves no client until it has three voters.
+	LevelForming = 14
+	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other
+	// repairs and replacements.
+	LevelSerialRepairs = 14
+	// LevelRestartNotes is the first level at which a call's history says that it ran again because of
+	// another call in its process.
+	LevelRestartNotes = 14
 )

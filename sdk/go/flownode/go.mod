@@ -3,8 +3,8 @@ module github.com/elasticcode/flow/sdk/go/flownode
 go 1.26.0
 
 require (
-	github.com/elasticcode/flow v0.5.0
-	github.com/elasticcode/flow/sdk/go v0.5.0
+	github.com/elasticcode/flow v0.6.0
+	github.com/elasticcode/flow/sdk/go v0.6.0
 	github.com/jackc/pgx/v5 v5.12.0
 	github.com/ncruces/go-sqlite3 v0.35.4
 	google.golang.org/protobuf v1.36.12

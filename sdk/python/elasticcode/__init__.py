@@ -80,7 +80,7 @@ def __getattr__(name: str) -> Any:
     return value
 
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
