@@ -226,3 +226,18 @@ const (
 	BackupWithoutLease Bug = "backup-without-lease"  // a backup does not keep its blobs from being dropped
 	HashGrantsAccess   Bug = "hash-grants-access"    // a handle is accepted although its call does not name the blob
 )
+
+// Bugs in the reaction to damaged files. TestEveryDamage in sim/chaos has a case for each.
+const (
+	MissingReplicaIsNew  Bug = "missing-replica-is-new" // a listed replica whose files are missing is created again
+	FounderBootstraps    Bug = "founder-bootstraps"     // a founder bootstraps a group that already exists
+	SecretNotCopied      Bug = "secret-not-copied"      // the default data directory does not hold its secret
+	StartUnchecked       Bug = "start-unchecked"        // a start changes files before it has checked all replicas
+	ScrubSkipsFiles      Bug = "scrub-skips-files"      // the scrub omits the checks of a start
+	OldDamageStops       Bug = "old-damage-stops"       // a damaged entry that was already applied stops its replica
+	VotersUnverified     Bug = "voters-unverified"      // a repair counts voters that have not verified their files
+	ManualRepairsOverlap Bug = "manual-repairs-overlap" // a manual repair does not wait for other repairs
+	MinorityDiverges     Bug = "minority-diverges"      // a minority of the placement's voters can declare divergence
+	LogEndIgnored        Bug = "log-end-ignored"        // a log may be shorter than its recorded end
+	ServesWhileForming   Bug = "serves-while-forming"   // a new network serves before its groups have three voters
+)
