@@ -5,6 +5,14 @@ const requirements = `tools/stages/requirements.txt sdk/python/tests/agent_tests
 
 const interpreter = `python3 -c 'import sys; print(sys.base_prefix, sys.version)'`
 
+// newVenv creates a virtual environment in $1, and installs the packages that follow it.
+const newVenv = `
+		python3 -m venv --without-pip "$1"
+		if index=$(bin/env/basic/bin/pip config get global.index-url 2>/dev/null) || [ "${PIP_INDEX_URL-}" ]; then
+			export UV_DEFAULT_INDEX=${PIP_INDEX_URL:-$index}
+		fi
+		bin/env/basic/bin/uv pip install -q --compile-bytecode --python "$1"`
+
 // setup lists the stages that build or install what other stages need. Heavy jobs start in this order.
 var setup = []stage{
 	// The tests start hundreds of programs that import the Python package but do not cache its bytecode.
@@ -16,12 +24,10 @@ var setup = []stage{
 	{name: "basic-env", key: interpreter, script: `
 		python3 -m venv "$1"
 		"$1/bin/pip" install -q uv==0.13.8 'pytest<10' celery==5.7.0 kombu==5.7.0 billiard==4.3.2 redis==8.2.1 packaging==26.4`},
-	{name: "python-env", after: []string{"basic-env"}, key: interpreter + `; cat examples/*/requirements.txt ` + requirements, script: `
-		python3 -m venv --without-pip "$1"
-		if index=$(bin/env/basic/bin/pip config get global.index-url 2>/dev/null) || [ "${PIP_INDEX_URL-}" ]; then
-			export UV_DEFAULT_INDEX=${PIP_INDEX_URL:-$index}
-		fi
-		bin/env/basic/bin/uv pip install -q --compile-bytecode --python "$1" pip uv==0.13.8 $(printf -- '-r %s ' ` + requirements + `)`},
+	{name: "python-env", after: []string{"basic-env"}, key: interpreter + `; cat examples/*/requirements.txt ` + requirements,
+		script: newVenv + ` pip uv==0.13.8 $(printf -- '-r %s ' ` + requirements + `)`},
+	{name: "libraries-env", after: []string{"basic-env"}, key: interpreter + `; cat sdk/conformance/libraries/requirements.txt`,
+		script: newVenv + ` -r sdk/conformance/libraries/requirements.txt`},
 	{name: "programs-env", programs: []string{"micromamba"}, key: missingServers, script: `
 		micromamba create -q -y -p "$1" -c conda-forge golangci-lint=2.12.2 rabbitmq-server=4 kubernetes-server=1.34 kubernetes-helm=4 etcd $(` + missingServers + `)`},
 	{name: "interpreters-env", programs: []string{"micromamba"}, key: `uname -m`, script: `

@@ -1,15 +1,12 @@
 """Runs the code and commands of the Django and FastAPI guides, and the tests of examples/shop. `make frameworks` installs what they need."""
 
-import glob
 import importlib.metadata
 import importlib.util
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from pathlib import Path
@@ -17,10 +14,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parent))
 
 from deployment import ROOT, Deployment
+from postgres import INITDB, Postgres
 
 from elasticcode import Socket
 
-INITDB = shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default="")
 UV = Path(sys.executable).with_name("uv")
 
 SETTINGS = """import os
@@ -86,28 +83,10 @@ class Guide(Deployment):
 class Django(Guide):
     variables = {"PATH": f"{ROOT}/sdk/python/tests/quick_uv:{os.environ['PATH']}", "TEST_UV": str(UV)} if UV.exists() else {}
 
-    def postgres(self):
-        """Starts a server on a Unix socket. Returns the socket's directory, and a function that restarts the server."""
-        home = tempfile.mkdtemp(prefix="flow-pg-")
-        self.addCleanup(shutil.rmtree, home, ignore_errors=True)
-        user = "nobody" if os.getuid() == 0 else None  # PostgreSQL does not run as root
-        if user:
-            shutil.chown(home, user)
-
-        def run(program, *args):
-            subprocess.run([Path(INITDB).with_name(program), "-D", f"{home}/data", *args], user=user, cwd=home, check=True, stdout=subprocess.DEVNULL)
-
-        def control(action):
-            run("pg_ctl", "-l", f"{home}/log", "-o", f"-k {home} -c listen_addresses= -c fsync=off", "-m", "fast", "-w", action)
-
-        run("initdb", "-U", "shop", "-A", "trust", "--no-sync", "-E", "UTF8", "--locale=C")
-        control("start")
-        self.addCleanup(control, "stop")
-        return home, lambda: control("restart")
-
     @unittest.skipUnless(INITDB, "SKIPPED: PostgreSQL is not installed")
     def test_django(self):
-        host, restart = self.postgres()
+        server = Postgres(self.addCleanup)
+        host = server.host
         files = {"shop/settings.py": SETTINGS, "orders/__init__.py": "", "orders/models.py": MODELS, ".env": f"SQL_HOST={host}\n"}
         files.update({"orders/migrations/__init__.py": "", "orders/migrations/0001_initial.py": FIRST_MIGRATION})
         Path(host, "dsn").write_text(f"host={host} user=shop dbname=postgres")
@@ -120,12 +99,12 @@ class Django(Guide):
             self.assertLess(time.monotonic(), until, self.flowcli("explain", "source", "outbox"))
         (call,) = calls
         self.assertIn("invoice-1.pdf", self.flowcli("task", "result", call["id"]))
-        restart()  # the worker keeps its connection, and the task has no retries
+        server.control("restart")  # the worker keeps its connection, and the task has no retries
         self.assertEqual(Socket("orders.tasks.invoice")(1), "invoice-1.pdf")
 
     @unittest.skipUnless(INITDB, "SKIPPED: PostgreSQL is not installed")
     def test_the_shop_example(self):
-        host, _ = self.postgres()
+        host = Postgres(self.addCleanup).host
         env = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python"), "SHOP_DSN": f"host={host} user=shop dbname=postgres"}
         for command in ("manage.py makemigrations --check --dry-run", "-m pytest -q -p no:cacheprovider -p elasticcode._pytest"):
             subprocess.run([sys.executable, *command.split()], cwd=ROOT / "examples/shop", env=env, check=True)
