@@ -34,7 +34,7 @@ const (
 	ErasureState_ERASURE_RELEASING ErasureState = 2
 	// The servers are rewriting their files.
 	ErasureState_ERASURE_PURGING ErasureState = 3
-	// The records are in no file of a server's data directory.
+	// The records are in no file of a server's data directory, except in `kept_copies`.
 	ErasureState_ERASURE_PURGED ErasureState = 4
 )
 
@@ -8235,6 +8235,9 @@ type Erasure struct {
 	BackupAbandoned bool `protobuf:"varint,15,opt,name=backup_abandoned,json=backupAbandoned,proto3" json:"backup_abandoned,omitempty"`
 	// The names of the servers that were removed before their purge. Their disks may have the data.
 	Removed []string `protobuf:"bytes,16,rep,name=removed,proto3" json:"removed,omitempty"`
+	// The folders with data from before a recovery or repair that existed during the purge, each as
+	// `SERVER:PATH`. They may have the data until you delete them. Empty below feature level 14.
+	KeptCopies []string `protobuf:"bytes,17,rep,name=kept_copies,json=keptCopies,proto3" json:"kept_copies,omitempty"`
 	// When the last continuous backup with the erased data expires, in Unix microseconds, or 0 if
 	// that is unknown or there is none.
 	BackupsUntil int64 `protobuf:"varint,12,opt,name=backups_until,json=backupsUntil,proto3" json:"backups_until,omitempty"`
@@ -8368,6 +8371,13 @@ func (x *Erasure) GetBackupAbandoned() bool {
 func (x *Erasure) GetRemoved() []string {
 	if x != nil {
 		return x.Removed
+	}
+	return nil
+}
+
+func (x *Erasure) GetKeptCopies() []string {
+	if x != nil {
+		return x.KeptCopies
 	}
 	return nil
 }
@@ -13166,6 +13176,8 @@ type NetworkInfo struct {
 	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// The names of servers whose disk writes hang, or are too slow for replication.
 	StalledDisks []string `protobuf:"bytes,270,rep,name=stalled_disks,json=stalledDisks,proto3" json:"stalled_disks,omitempty"`
+	// Names the file if the only server has lost its network secret, or the key of a stored secret.
+	LostSecret string `protobuf:"bytes,690,opt,name=lost_secret,json=lostSecret,proto3" json:"lost_secret,omitempty"`
 	// How stale the node list may be, in milliseconds. This is the time since the responding node
 	// last heard from the meta group's leader, or 0 if the two are in contact.
 	Age int64 `protobuf:"varint,11,opt,name=age,proto3" json:"age,omitempty"`
@@ -13300,6 +13312,13 @@ func (x *NetworkInfo) GetStalledDisks() []string {
 		return x.StalledDisks
 	}
 	return nil
+}
+
+func (x *NetworkInfo) GetLostSecret() string {
+	if x != nil {
+		return x.LostSecret
+	}
+	return ""
 }
 
 func (x *NetworkInfo) GetAge() int64 {
@@ -21104,7 +21123,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"l\n" +
 	"\x14ListErasuresResponse\x12,\n" +
 	"\berasures\x18\x01 \x03(\v2\x10.flow.v1.ErasureR\berasures\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xca\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xeb\x03\n" +
 	"\aErasure\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
@@ -21121,7 +21140,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tbackup_to\x18\v \x01(\tR\bbackupTo\x12\x17\n" +
 	"\abase_at\x18\x0e \x01(\x03R\x06baseAt\x12)\n" +
 	"\x10backup_abandoned\x18\x0f \x01(\bR\x0fbackupAbandoned\x12\x18\n" +
-	"\aremoved\x18\x10 \x03(\tR\aremoved\x12#\n" +
+	"\aremoved\x18\x10 \x03(\tR\aremoved\x12\x1f\n" +
+	"\vkept_copies\x18\x11 \x03(\tR\n" +
+	"keptCopies\x12#\n" +
 	"\rbackups_until\x18\f \x01(\x03R\fbackupsUntil\x12\x1f\n" +
 	"\vpurge_index\x18\r \x01(\x04R\n" +
 	"purgeIndex\"@\n" +
@@ -21549,7 +21570,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xc3\x06\n" +
+	"\x11GetNetworkRequest\"\xe5\x06\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -21563,7 +21584,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aseen_by\x18\t \x01(\tR\x06seenBy\x12 \n" +
 	"\vunreachable\x18\n" +
 	" \x03(\tR\vunreachable\x12$\n" +
-	"\rstalled_disks\x18\x8e\x02 \x03(\tR\fstalledDisks\x12\x10\n" +
+	"\rstalled_disks\x18\x8e\x02 \x03(\tR\fstalledDisks\x12 \n" +
+	"\vlost_secret\x18\xb2\x05 \x01(\tR\n" +
+	"lostSecret\x12\x10\n" +
 	"\x03age\x18\v \x01(\x03R\x03age\x12#\n" +
 	"\rfeature_level\x18\f \x01(\rR\ffeatureLevel\x12\x16\n" +
 	"\x06paused\x18\r \x01(\bR\x06paused\x12\x1b\n" +

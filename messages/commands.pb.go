@@ -12309,8 +12309,9 @@ func (x *RequestPurge) GetApplied() []uint64 {
 // RecordPurge records that a server has purged its files.
 type RecordPurge struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`        // id
-	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // it covers the erasures with a purge_index up to this one
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`                               // id
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`                        // it covers the erasures with a purge_index up to this one
+	KeptCopies    []string               `protobuf:"bytes,3,rep,name=kept_copies,json=keptCopies,proto3" json:"kept_copies,omitempty"` // the paths of old data that only an operator deletes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12357,6 +12358,13 @@ func (x *RecordPurge) GetThrough() uint64 {
 		return x.Through
 	}
 	return 0
+}
+
+func (x *RecordPurge) GetKeptCopies() []string {
+	if x != nil {
+		return x.KeptCopies
+	}
+	return nil
 }
 
 // RecordErasureBackup records that the continuous backup has a base without erased data.
@@ -19466,10 +19474,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x04R\x02id:\r\x8a\xb5\x18\t\b\xbf\x01\x10\x02\x18\x00 \x01\"S\n" +
 	"\fRequestPurge\x12\x1a\n" +
 	"\berasures\x18\x01 \x03(\x04R\berasures\x12\x18\n" +
-	"\aapplied\x18\x02 \x03(\x04R\aapplied:\r\x8a\xb5\x18\t\b\xc0\x01\x10\x02\x18\x00 \x01\"J\n" +
+	"\aapplied\x18\x02 \x03(\x04R\aapplied:\r\x8a\xb5\x18\t\b\xc0\x01\x10\x02\x18\x00 \x01\"k\n" +
 	"\vRecordPurge\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:\r\x8a\xb5\x18\t\b\xc1\x01\x10\x02\x18\x00 \x01\"W\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\x12\x1f\n" +
+	"\vkept_copies\x18\x03 \x03(\tR\n" +
+	"keptCopies:\r\x8a\xb5\x18\t\b\xc1\x01\x10\x02\x18\x00 \x01\"W\n" +
 	"\x13RecordErasureBackup\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x04R\athrough\x12\x17\n" +
 	"\abase_at\x18\x02 \x01(\x03R\x06baseAt:\r\x8a\xb5\x18\t\b\xc2\x01\x10\x02\x18\x00 \x01\"\x95\x01\n" +

@@ -404,6 +404,8 @@ const (
 
 	// LevelForming is the first level at which a new network serves no client until it has three voters.
 	LevelForming = 14
+	// LevelKeptCopies is the first level at which an erasure's receipt names the servers' copies of old data.
+	LevelKeptCopies = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other
 	// repairs and replacements.
 	LevelSerialRepairs = 14
