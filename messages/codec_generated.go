@@ -213,6 +213,9 @@ func appendComplete(b []byte, m *Complete) []byte {
 	if m.Claim != 0 {
 		b = wire.Number(b, 570, m.Claim)
 	}
+	if len(m.Restarts) > 0 {
+		b = wire.Each(b, 640, m.Restarts)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -228,6 +231,7 @@ func validComplete(m *Complete) bool {
 	return (m.Failure == nil || validFailure(m.Failure)) &&
 		(m.Changes == nil || validChanges(m.Changes)) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
+		wire.Valid(m.Restarts...) &&
 		wire.Valid(m.GetSession(), m.GetSlot())
 }
 
@@ -1904,6 +1908,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Unprepared = r.varint() != 0
 		case 570<<3 | number:
 			m.Claim = int64(r.varint())
+		case 640<<3 | text:
+			m.Restarts = append(m.Restarts, r.string())
 		default:
 			r.bad = true
 		}

@@ -1119,7 +1119,7 @@ func (x *Failure) GetMembers() []*Failure {
 // An entry in a call's history.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of `received`, `prerun`, `postrun`, `retry`, `lease`, `release`, `cancel` or `lost`.
+	// One of `received`, `prerun`, `postrun`, `retry`, `lease`, `release`, `restart`, `cancel` or `lost`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The time of the event, in Unix microseconds.
 	Time    int64  `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
@@ -5663,6 +5663,7 @@ type Complete struct {
 	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`                          // the last report, if it has a message or data
 	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                        // a JSON object that maps names to stored handles
 	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"` // of a method that failed: its reads of stored maps, as a JSON list of MapRead
+	Restarts      []string               `protobuf:"bytes,640,rep,name=restarts,proto3" json:"restarts,omitempty"`                          // for each time that the slot started the attempt again, the reason; from LevelRestartNotes on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5840,6 +5841,13 @@ func (x *Complete) GetArtifacts() []byte {
 func (x *Complete) GetSeenEntries() []byte {
 	if x != nil {
 		return x.SeenEntries
+	}
+	return nil
+}
+
+func (x *Complete) GetRestarts() []string {
+	if x != nil {
+		return x.Restarts
 	}
 	return nil
 }
@@ -18871,7 +18879,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\x98\x05\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xb5\x05\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -18896,7 +18904,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"unprepared\x12-\n" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12\"\n" +
-	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
+	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries\x12\x1b\n" +
+	"\brestarts\x18\x80\x05 \x03(\tR\brestarts:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
 	"\rCompleteBatch\x12/\n" +
 	"\tcompletes\x18\x01 \x03(\v2\x11.flow.v1.CompleteR\tcompletes:\f\x8a\xb5\x18\b\b\r\x10\x01\x18\x00 \x01\"X\n" +
 	"\x06Cancel\x12\x12\n" +
