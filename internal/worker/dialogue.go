@@ -219,6 +219,8 @@ func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 		return responsive{}, nil
 	case frameOutput:
 		return SharedOutput{Text: body}, nil
+	case frameWarning:
+		return Warning{Text: string(body)}, nil
 	case frameLend:
 		return Lends{}, nil
 	case frameWant:

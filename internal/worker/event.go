@@ -98,6 +98,11 @@ type SharedOutput struct{ Text []byte }
 
 func (SharedOutput) event() {}
 
+// Warning reports a line of the user's code that may be wrong. It fails no call.
+type Warning struct{ Text string }
+
+func (Warning) event() {}
+
 // Done says how an attempt ended. Outcome is OK, EXCEPTION or BAD_RESULT, or RELEASED: with a
 // Failure for one that Terminate has interrupted, which tells where it stood, without one for an
 // attempt that never began, since Recall came at the same moment. The others (a crash, a time-out)

@@ -62,6 +62,8 @@ const (
 
 	frameReadMap byte = 20 // from the worker: sequence number, and a range of a stored map as JSON
 	frameMapPage byte = 20 // to the worker: sequence number, and the entries of that range as JSON
+
+	frameWarning byte = 21 // from the worker: the text of a Warning
 )
 
 const (
@@ -286,7 +288,7 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size == 1
 	case frameBegun, frameLeft, frameAlone, frameGoes, frameAlive:
 		fits = size == 1+8
-	case frameOutput:
+	case frameOutput, frameWarning:
 		fits = true
 	case frameWaits:
 		fits = size == 1+8+1

@@ -303,7 +303,7 @@ func (p *loop) handleEvents(some []Event) {
 			} else {
 				o.report(e)
 			}
-		case Stray:
+		case Stray, Warning:
 			o.report(e)
 		case alone:
 			l := p.release(running{e.of.call, e.of.attempt})

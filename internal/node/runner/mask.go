@@ -69,6 +69,9 @@ func (m *mask) event(e worker.Event) worker.Event {
 	case worker.Stray:
 		e.Error = string(m.bytes([]byte(e.Error)))
 		return e
+	case worker.Warning:
+		e.Text = m.replace.Replace(e.Text)
+		return e
 	case worker.Exited:
 		e.Tail, e.Log = m.replace.Replace(e.Tail), m.bytes(e.Log)
 		return e

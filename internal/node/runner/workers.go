@@ -134,6 +134,10 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 				w.logger.Warn("uncaught error outside of a running call", "module", module, "call", stray.Call, "error", stray.Error)
 				continue
 			}
+			if warning, ok := e.(worker.Warning); ok {
+				w.logger.Warn("warning about a function's code", "module", module, "warning", warning.Text)
+				continue
+			}
 			if _, ok := e.(worker.Ready); ok && described == nil {
 				all = append(all, agent.Ready{})
 				continue
