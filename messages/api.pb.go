@@ -13203,8 +13203,11 @@ type NetworkInfo struct {
 	ForeignServers []*ForeignServer `protobuf:"bytes,560,rep,name=foreign_servers,json=foreignServers,proto3" json:"foreign_servers,omitempty"`
 	// The servers that have reported damaged data within the last minute.
 	DamagedServers []*DamagedServer `protobuf:"bytes,570,rep,name=damaged_servers,json=damagedServers,proto3" json:"damaged_servers,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// What a new network that was started with `--expect` waits for before it accepts writes. Empty
+	// once the network has formed.
+	Forming       string `protobuf:"bytes,700,opt,name=forming,proto3" json:"forming,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NetworkInfo) Reset() {
@@ -13398,6 +13401,13 @@ func (x *NetworkInfo) GetDamagedServers() []*DamagedServer {
 	return nil
 }
 
+func (x *NetworkInfo) GetForming() string {
+	if x != nil {
+		return x.Forming
+	}
+	return ""
+}
+
 // A server of another network that uses, or contacts, an address of this network.
 type ForeignServer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -13584,7 +13594,9 @@ type GroupInfo struct {
 	LogAhead int64 `protobuf:"varint,30,opt,name=log_ahead,json=logAhead,proto3" json:"log_ahead,omitempty"`
 	// If the log's time is ahead because a clock jumped, the time just before the jump, in Unix
 	// microseconds. Otherwise 0.
-	JumpedAt      int64 `protobuf:"varint,240,opt,name=jumped_at,json=jumpedAt,proto3" json:"jumped_at,omitempty"`
+	JumpedAt int64 `protobuf:"varint,240,opt,name=jumped_at,json=jumpedAt,proto3" json:"jumped_at,omitempty"`
+	// The names of running nodes whose replicas have a different state than the leader's.
+	Mismatched    []string `protobuf:"bytes,700,rep,name=mismatched,proto3" json:"mismatched,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13722,6 +13734,13 @@ func (x *GroupInfo) GetJumpedAt() int64 {
 		return x.JumpedAt
 	}
 	return 0
+}
+
+func (x *GroupInfo) GetMismatched() []string {
+	if x != nil {
+		return x.Mismatched
+	}
+	return nil
 }
 
 type ExplainRequest struct {
@@ -21570,7 +21589,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xe5\x06\n" +
+	"\x11GetNetworkRequest\"\x80\a\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -21597,7 +21616,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\x12=\n" +
 	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems\x12@\n" +
 	"\x0fforeign_servers\x18\xb0\x04 \x03(\v2\x16.flow.v1.ForeignServerR\x0eforeignServers\x12@\n" +
-	"\x0fdamaged_servers\x18\xba\x04 \x03(\v2\x16.flow.v1.DamagedServerR\x0edamagedServers\"p\n" +
+	"\x0fdamaged_servers\x18\xba\x04 \x03(\v2\x16.flow.v1.DamagedServerR\x0edamagedServers\x12\x19\n" +
+	"\aforming\x18\xbc\x05 \x01(\tR\aforming\"p\n" +
 	"\rForeignServer\x12\x19\n" +
 	"\bfound_by\x18\x01 \x01(\tR\afoundBy\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -21608,7 +21628,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06parked\x18\x03 \x01(\bR\x06parked\x12\x1a\n" +
 	"\bobstacle\x18\x04 \x01(\tR\bobstacle\x12\x16\n" +
-	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xae\x03\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xcf\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -21625,7 +21645,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\alagging\x18\f \x03(\tR\alagging\x12\x1c\n" +
 	"\tdisk_hold\x18\x8e\x02 \x01(\bR\bdiskHold\x12\x1b\n" +
 	"\tlog_ahead\x18\x1e \x01(\x03R\blogAhead\x12\x1c\n" +
-	"\tjumped_at\x18\xf0\x01 \x01(\x03R\bjumpedAt\" \n" +
+	"\tjumped_at\x18\xf0\x01 \x01(\x03R\bjumpedAt\x12\x1f\n" +
+	"\n" +
+	"mismatched\x18\xbc\x05 \x03(\tR\n" +
+	"mismatched\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xa0\x03\n" +
 	"\vExplanation\x12\x0e\n" +

@@ -12963,8 +12963,9 @@ type BeginRepair struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`           // the old ID; empty in a stored repair that has ended
 	Successor     string                 `protobuf:"bytes,2,opt,name=successor,proto3" json:"successor,omitempty"` // the new ID
-	Manual        bool                   `protobuf:"varint,3,opt,name=manual,proto3" json:"manual,omitempty"`      // an operator asked for it, so other repairs do not prevent it
+	Manual        bool                   `protobuf:"varint,3,opt,name=manual,proto3" json:"manual,omitempty"`      // an operator asked for it
 	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`              // only in a stored repair: when it began, in microseconds
+	Running       bool                   `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`    // the server is not parked, so it gives up votes; from LevelSerialRepairs on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13027,6 +13028,13 @@ func (x *BeginRepair) GetAt() int64 {
 	return 0
 }
 
+func (x *BeginRepair) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
 // EndRepair records that a server has finished or abandoned its repair.
 type EndRepair struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -13072,6 +13080,52 @@ func (x *EndRepair) GetNode() string {
 	return ""
 }
 
+// SetForming starts or ends the phase in which a new network waits for three voters. It needs
+// LevelForming.
+type SetForming struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Forming       bool                   `protobuf:"varint,1,opt,name=forming,proto3" json:"forming,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetForming) Reset() {
+	*x = SetForming{}
+	mi := &file_messages_commands_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetForming) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetForming) ProtoMessage() {}
+
+func (x *SetForming) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
+func (*SetForming) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *SetForming) GetForming() bool {
+	if x != nil {
+		return x.Forming
+	}
+	return false
+}
+
 // NodeRemove forgets a node that is down for good, and its replicas.
 type NodeRemove struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -13082,7 +13136,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13094,7 +13148,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13107,7 +13161,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -13126,7 +13180,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13138,7 +13192,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13151,7 +13205,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -13167,7 +13221,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13179,7 +13233,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13192,7 +13246,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13238,7 +13292,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13250,7 +13304,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13263,7 +13317,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *By) GetUser() string {
@@ -13341,7 +13395,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13353,7 +13407,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13366,7 +13420,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Function) GetName() string {
@@ -13474,7 +13528,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13486,7 +13540,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13499,7 +13553,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Parameter) GetName() string {
@@ -13560,7 +13614,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13572,7 +13626,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13585,7 +13639,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Update) GetKind() Kind {
@@ -13693,7 +13747,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13705,7 +13759,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13718,7 +13772,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -13769,7 +13823,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13781,7 +13835,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13794,7 +13848,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -13829,7 +13883,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13841,7 +13895,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13854,7 +13908,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -13888,7 +13942,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13900,7 +13954,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13913,7 +13967,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -13982,7 +14036,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13994,7 +14048,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14007,7 +14061,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -14073,7 +14127,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14085,7 +14139,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14098,7 +14152,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -14140,7 +14194,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14152,7 +14206,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14165,7 +14219,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -14195,7 +14249,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14207,7 +14261,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14220,7 +14274,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14266,7 +14320,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14278,7 +14332,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14291,7 +14345,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -14346,7 +14400,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14358,7 +14412,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14371,7 +14425,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -14393,7 +14447,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14405,7 +14459,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14418,7 +14472,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14452,7 +14506,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14464,7 +14518,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14477,7 +14531,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14498,7 +14552,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14510,7 +14564,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14523,7 +14577,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14560,7 +14614,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14572,7 +14626,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14585,7 +14639,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -14620,7 +14674,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14632,7 +14686,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14645,7 +14699,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -14674,7 +14728,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14686,7 +14740,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14699,7 +14753,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -14727,7 +14781,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14739,7 +14793,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14752,7 +14806,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Point) GetX() int32 {
@@ -14784,7 +14838,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14796,7 +14850,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14809,7 +14863,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -14890,7 +14944,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14902,7 +14956,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14915,7 +14969,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Report) GetNode() string {
@@ -14981,7 +15035,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14993,7 +15047,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15006,7 +15060,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -15114,7 +15168,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15126,7 +15180,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15139,7 +15193,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15188,7 +15242,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15200,7 +15254,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15213,7 +15267,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15234,7 +15288,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15246,7 +15300,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15259,7 +15313,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15279,7 +15333,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15291,7 +15345,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15304,7 +15358,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15328,7 +15382,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15340,7 +15394,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15353,7 +15407,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Replica) GetNode() string {
@@ -15404,7 +15458,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15416,7 +15470,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15429,7 +15483,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15486,7 +15540,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15498,7 +15552,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15511,7 +15565,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15595,7 +15649,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15607,7 +15661,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15620,7 +15674,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Location) GetPath() string {
@@ -15674,7 +15728,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15686,7 +15740,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15699,7 +15753,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -15880,7 +15934,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15892,7 +15946,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15905,7 +15959,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -15925,7 +15979,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15937,7 +15991,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15950,7 +16004,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -15973,7 +16027,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15985,7 +16039,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15998,7 +16052,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -16048,7 +16102,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16060,7 +16114,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16073,7 +16127,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -16115,7 +16169,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16127,7 +16181,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16140,7 +16194,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -16168,7 +16222,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16180,7 +16234,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16193,7 +16247,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16229,7 +16283,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16241,7 +16295,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16254,7 +16308,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16302,7 +16356,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16314,7 +16368,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16327,7 +16381,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16425,7 +16479,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16437,7 +16491,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16450,7 +16504,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Start) GetSession() string {
@@ -16726,7 +16780,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16738,7 +16792,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16751,7 +16805,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Abort) GetSession() string {
@@ -16802,7 +16856,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16814,7 +16868,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16827,7 +16881,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -16875,7 +16929,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16887,7 +16941,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16900,7 +16954,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -16970,7 +17024,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16982,7 +17036,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16995,7 +17049,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17033,7 +17087,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17045,7 +17099,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17058,7 +17112,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17091,7 +17145,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17103,7 +17157,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17116,7 +17170,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17137,7 +17191,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17149,7 +17203,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17162,7 +17216,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17190,7 +17244,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17202,7 +17256,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17215,7 +17269,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17245,7 +17299,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17257,7 +17311,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17270,7 +17324,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17302,7 +17356,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17314,7 +17368,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17327,7 +17381,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17374,7 +17428,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17386,7 +17440,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17399,7 +17453,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17464,7 +17518,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17476,7 +17530,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17489,7 +17543,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17516,7 +17570,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17528,7 +17582,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17541,7 +17595,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17561,7 +17615,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17573,7 +17627,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17586,7 +17640,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17606,7 +17660,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17618,7 +17672,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17631,7 +17685,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17650,7 +17704,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17662,7 +17716,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17675,7 +17729,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17688,7 +17742,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17700,7 +17754,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17713,7 +17767,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -17742,7 +17796,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17754,7 +17808,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17767,7 +17821,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -17825,7 +17879,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17837,7 +17891,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17850,7 +17904,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *AppSocket) GetName() string {
@@ -17884,7 +17938,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17896,7 +17950,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17909,7 +17963,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -17953,7 +18007,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17965,7 +18019,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17978,7 +18032,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18027,7 +18081,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18039,7 +18093,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18052,7 +18106,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18129,7 +18183,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18141,7 +18195,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18154,7 +18208,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18183,7 +18237,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18195,7 +18249,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18208,7 +18262,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18228,7 +18282,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18240,7 +18294,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18253,7 +18307,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18276,7 +18330,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18288,7 +18342,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18301,7 +18355,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18344,7 +18398,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18356,7 +18410,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18369,7 +18423,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -19549,14 +19603,18 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tNodeLinks\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12/\n" +
-	"\x13unreachable_servers\x18\x03 \x03(\tR\x12unreachableServers:\r\x8a\xb5\x18\t\b\x92\x01\x10\x02\x18\x00 \x01\"v\n" +
+	"\x13unreachable_servers\x18\x03 \x03(\tR\x12unreachableServers:\r\x8a\xb5\x18\t\b\x92\x01\x10\x02\x18\x00 \x01\"\x90\x01\n" +
 	"\vBeginRepair\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
 	"\tsuccessor\x18\x02 \x01(\tR\tsuccessor\x12\x16\n" +
 	"\x06manual\x18\x03 \x01(\bR\x06manual\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at:\r\x8a\xb5\x18\t\b\xc3\x01\x10\x02\x18\x00 \x01\".\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
+	"\arunning\x18\x05 \x01(\bR\arunning:\r\x8a\xb5\x18\t\b\xc3\x01\x10\x02\x18\x00 \x01\".\n" +
 	"\tEndRepair\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node:\r\x8a\xb5\x18\t\b\xc4\x01\x10\x02\x18\x00 \x01\".\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node:\r\x8a\xb5\x18\t\b\xc4\x01\x10\x02\x18\x00 \x01\"5\n" +
+	"\n" +
+	"SetForming\x12\x18\n" +
+	"\aforming\x18\x01 \x01(\bR\aforming:\r\x8a\xb5\x18\t\b\xc5\x01\x10\x02\x18\x00 \x01\".\n" +
 	"\n" +
 	"NodeRemove\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node:\f\x8a\xb5\x18\b\bg\x10\x02\x18\x00 \x01\"\x1a\n" +
@@ -20108,7 +20166,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 205)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 206)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20255,91 +20313,92 @@ var file_messages_commands_proto_goTypes = []any{
 	(*NodeLinks)(nil),           // 142: flow.v1.NodeLinks
 	(*BeginRepair)(nil),         // 143: flow.v1.BeginRepair
 	(*EndRepair)(nil),           // 144: flow.v1.EndRepair
-	(*NodeRemove)(nil),          // 145: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 146: flow.v1.Rebalance
-	(*Create)(nil),              // 147: flow.v1.Create
-	(*By)(nil),                  // 148: flow.v1.By
-	(*Function)(nil),            // 149: flow.v1.Function
-	(*Parameter)(nil),           // 150: flow.v1.Parameter
-	(*Update)(nil),              // 151: flow.v1.Update
-	(*Delete)(nil),              // 152: flow.v1.Delete
-	(*StoreCommit)(nil),         // 153: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 154: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 155: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 156: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 157: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 158: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 159: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 160: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 161: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 162: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 163: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 164: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 165: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 166: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 167: flow.v1.SocketPlace
-	(*Point)(nil),               // 168: flow.v1.Point
-	(*ModelChange)(nil),         // 169: flow.v1.ModelChange
-	(*Report)(nil),              // 170: flow.v1.Report
-	(*DeploymentReport)(nil),    // 171: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 172: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 173: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 174: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 175: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 176: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 177: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 178: flow.v1.ErrorInfo
-	(*Location)(nil),            // 179: flow.v1.Location
-	(*Reply)(nil),               // 180: flow.v1.Reply
-	(*Replies)(nil),             // 181: flow.v1.Replies
-	(*ChunkPut)(nil),            // 182: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 183: flow.v1.Enqueued
-	(*Changed)(nil),             // 184: flow.v1.Changed
-	(*Deliveries)(nil),          // 185: flow.v1.Deliveries
-	(*Completed)(nil),           // 186: flow.v1.Completed
-	(*CallReply)(nil),           // 187: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 188: flow.v1.DeadLetter
-	(*Start)(nil),               // 189: flow.v1.Start
-	(*Abort)(nil),               // 190: flow.v1.Abort
-	(*ImportActors)(nil),        // 191: flow.v1.ImportActors
-	(*ActorData)(nil),           // 192: flow.v1.ActorData
-	(*DueReminder)(nil),         // 193: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 194: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 195: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 196: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 197: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 198: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 199: flow.v1.MapInfo
-	(*MapRange)(nil),            // 200: flow.v1.MapRange
-	(*MapPage)(nil),             // 201: flow.v1.MapPage
-	(*Notified)(nil),            // 202: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 203: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 204: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 205: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 206: flow.v1.Ended
-	(*Manifest)(nil),            // 207: flow.v1.Manifest
-	(*AppSocket)(nil),           // 208: flow.v1.AppSocket
-	(*Progress)(nil),            // 209: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 210: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 211: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 212: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 213: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 214: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 215: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 216: flow.v1.LeaseBlobs
-	nil,                         // 217: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 218: flow.v1.FunctionKind
-	(*Code)(nil),                // 219: flow.v1.Code
-	(*ExternalCode)(nil),        // 220: flow.v1.ExternalCode
-	(*Object)(nil),              // 221: flow.v1.Object
-	(*Setting)(nil),             // 222: flow.v1.Setting
-	(*Webhook)(nil),             // 223: flow.v1.Webhook
-	(ArgumentKind)(0),           // 224: flow.v1.ArgumentKind
-	(Kind)(0),                   // 225: flow.v1.Kind
-	(*StoredCommit)(nil),        // 226: flow.v1.StoredCommit
-	(*Socket)(nil),              // 227: flow.v1.Socket
-	(*BuildProblem)(nil),        // 228: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 229: flow.v1.BackupStatus
+	(*SetForming)(nil),          // 145: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 146: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 147: flow.v1.Rebalance
+	(*Create)(nil),              // 148: flow.v1.Create
+	(*By)(nil),                  // 149: flow.v1.By
+	(*Function)(nil),            // 150: flow.v1.Function
+	(*Parameter)(nil),           // 151: flow.v1.Parameter
+	(*Update)(nil),              // 152: flow.v1.Update
+	(*Delete)(nil),              // 153: flow.v1.Delete
+	(*StoreCommit)(nil),         // 154: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 155: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 156: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 157: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 158: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 159: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 160: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 161: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 162: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 163: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 164: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 165: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 166: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 167: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 168: flow.v1.SocketPlace
+	(*Point)(nil),               // 169: flow.v1.Point
+	(*ModelChange)(nil),         // 170: flow.v1.ModelChange
+	(*Report)(nil),              // 171: flow.v1.Report
+	(*DeploymentReport)(nil),    // 172: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 173: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 174: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 175: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 176: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 177: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 178: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 179: flow.v1.ErrorInfo
+	(*Location)(nil),            // 180: flow.v1.Location
+	(*Reply)(nil),               // 181: flow.v1.Reply
+	(*Replies)(nil),             // 182: flow.v1.Replies
+	(*ChunkPut)(nil),            // 183: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 184: flow.v1.Enqueued
+	(*Changed)(nil),             // 185: flow.v1.Changed
+	(*Deliveries)(nil),          // 186: flow.v1.Deliveries
+	(*Completed)(nil),           // 187: flow.v1.Completed
+	(*CallReply)(nil),           // 188: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 189: flow.v1.DeadLetter
+	(*Start)(nil),               // 190: flow.v1.Start
+	(*Abort)(nil),               // 191: flow.v1.Abort
+	(*ImportActors)(nil),        // 192: flow.v1.ImportActors
+	(*ActorData)(nil),           // 193: flow.v1.ActorData
+	(*DueReminder)(nil),         // 194: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 195: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 196: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 197: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 198: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 199: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 200: flow.v1.MapInfo
+	(*MapRange)(nil),            // 201: flow.v1.MapRange
+	(*MapPage)(nil),             // 202: flow.v1.MapPage
+	(*Notified)(nil),            // 203: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 204: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 205: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 206: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 207: flow.v1.Ended
+	(*Manifest)(nil),            // 208: flow.v1.Manifest
+	(*AppSocket)(nil),           // 209: flow.v1.AppSocket
+	(*Progress)(nil),            // 210: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 211: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 212: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 213: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 214: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 215: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 216: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 217: flow.v1.LeaseBlobs
+	nil,                         // 218: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 219: flow.v1.FunctionKind
+	(*Code)(nil),                // 220: flow.v1.Code
+	(*ExternalCode)(nil),        // 221: flow.v1.ExternalCode
+	(*Object)(nil),              // 222: flow.v1.Object
+	(*Setting)(nil),             // 223: flow.v1.Setting
+	(*Webhook)(nil),             // 224: flow.v1.Webhook
+	(ArgumentKind)(0),           // 225: flow.v1.ArgumentKind
+	(Kind)(0),                   // 226: flow.v1.Kind
+	(*StoredCommit)(nil),        // 227: flow.v1.StoredCommit
+	(*Socket)(nil),              // 228: flow.v1.Socket
+	(*BuildProblem)(nil),        // 229: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 230: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20353,8 +20412,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	218, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	209, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	219, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	210, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -20399,20 +20458,20 @@ var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	109, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	209, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	210, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	60,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	219, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	220, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	70,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	68,  // 61: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	69,  // 62: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	69,  // 63: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	219, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	220, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	88,  // 65: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	89,  // 66: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	150, // 67: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	151, // 67: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	87,  // 68: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	75,  // 69: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	218, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	219, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	102, // 71: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	75,  // 72: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	77,  // 73: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -20423,7 +20482,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	83,  // 78: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	80,  // 79: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	79,  // 80: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	178, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	179, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	92,  // 82: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	95,  // 83: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	25,  // 84: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -20432,10 +20491,10 @@ var file_messages_commands_proto_depIdxs = []int32{
 	95,  // 87: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
 	100, // 88: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	105, // 89: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	148, // 90: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	149, // 90: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
 	113, // 91: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	112, // 92: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	197, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	198, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	23,  // 94: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	13,  // 95: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
 	111, // 96: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
@@ -20457,82 +20516,82 @@ var file_messages_commands_proto_depIdxs = []int32{
 	117, // 112: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
 	117, // 113: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	119, // 114: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	218, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	219, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	120, // 116: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
 	25,  // 117: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	126, // 118: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
 	9,   // 119: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
 	124, // 120: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
 	133, // 121: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	148, // 122: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	149, // 122: flow.v1.BeginErasure.by:type_name -> flow.v1.By
 	139, // 123: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	217, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	220, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	220, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	218, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	221, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	221, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
 	139, // 127: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	221, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
-	149, // 129: flow.v1.Create.functions:type_name -> flow.v1.Function
-	208, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	148, // 131: flow.v1.Create.by:type_name -> flow.v1.By
-	150, // 132: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	218, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	222, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	223, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	224, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	225, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	221, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
-	149, // 139: flow.v1.Update.functions:type_name -> flow.v1.Function
-	208, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	148, // 141: flow.v1.Update.by:type_name -> flow.v1.By
-	158, // 142: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	225, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	148, // 144: flow.v1.Delete.by:type_name -> flow.v1.By
-	226, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	148, // 146: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	148, // 147: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	148, // 148: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	225, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	196, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	148, // 151: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	178, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	227, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	227, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	158, // 155: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	148, // 156: flow.v1.Rollback.by:type_name -> flow.v1.By
-	148, // 157: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	164, // 158: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	169, // 159: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	148, // 160: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	167, // 161: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	168, // 162: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	147, // 163: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	151, // 164: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	152, // 165: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	171, // 166: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	221, // 167: flow.v1.Report.workers:type_name -> flow.v1.Object
-	207, // 168: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	228, // 169: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	207, // 170: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	176, // 171: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	229, // 172: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	176, // 173: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	222, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
+	150, // 129: flow.v1.Create.functions:type_name -> flow.v1.Function
+	209, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	149, // 131: flow.v1.Create.by:type_name -> flow.v1.By
+	151, // 132: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	219, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	223, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	224, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	225, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	226, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	222, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
+	150, // 139: flow.v1.Update.functions:type_name -> flow.v1.Function
+	209, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	149, // 141: flow.v1.Update.by:type_name -> flow.v1.By
+	159, // 142: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	226, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	149, // 144: flow.v1.Delete.by:type_name -> flow.v1.By
+	227, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	149, // 146: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	149, // 147: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	149, // 148: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	226, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	197, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	149, // 151: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	179, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	228, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	228, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	159, // 155: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	149, // 156: flow.v1.Rollback.by:type_name -> flow.v1.By
+	149, // 157: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	165, // 158: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	170, // 159: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	149, // 160: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	168, // 161: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	169, // 162: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	148, // 163: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	152, // 164: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	153, // 165: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	172, // 166: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	222, // 167: flow.v1.Report.workers:type_name -> flow.v1.Object
+	208, // 168: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	229, // 169: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	208, // 170: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	177, // 171: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	230, // 172: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	177, // 173: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
 	10,  // 174: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	179, // 175: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	178, // 176: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	183, // 177: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	184, // 178: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	186, // 179: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	187, // 180: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	181, // 181: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	182, // 182: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	195, // 183: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	180, // 175: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	179, // 176: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	184, // 177: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	185, // 178: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	187, // 179: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	188, // 180: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	182, // 181: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	183, // 182: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	196, // 183: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
 	86,  // 184: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	212, // 185: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	180, // 186: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	213, // 185: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	181, // 186: flow.v1.Replies.replies:type_name -> flow.v1.Reply
 	0,   // 187: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	221, // 188: flow.v1.Changed.object:type_name -> flow.v1.Object
-	185, // 189: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	221, // 190: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	222, // 188: flow.v1.Changed.object:type_name -> flow.v1.Object
+	186, // 189: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	222, // 190: flow.v1.Changed.objects:type_name -> flow.v1.Object
 	0,   // 191: flow.v1.Completed.state:type_name -> flow.v1.CallState
 	17,  // 192: flow.v1.CallReply.call:type_name -> flow.v1.Call
 	124, // 193: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
@@ -20540,28 +20599,28 @@ var file_messages_commands_proto_depIdxs = []int32{
 	17,  // 195: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
 	13,  // 196: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
 	11,  // 197: flow.v1.Start.again:type_name -> flow.v1.Again
-	219, // 198: flow.v1.Start.code:type_name -> flow.v1.Code
-	218, // 199: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	220, // 198: flow.v1.Start.code:type_name -> flow.v1.Code
+	219, // 199: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
 	118, // 200: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	199, // 201: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	192, // 202: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	193, // 203: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	197, // 204: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	200, // 201: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	193, // 202: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	194, // 203: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	198, // 204: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
 	12,  // 205: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	194, // 206: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	198, // 207: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	198, // 208: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	195, // 206: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	199, // 207: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	199, // 208: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
 	76,  // 209: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
 	17,  // 210: flow.v1.Ended.call:type_name -> flow.v1.Call
-	149, // 211: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	208, // 212: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	207, // 213: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	227, // 214: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	210, // 215: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	210, // 216: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	211, // 217: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	211, // 218: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	211, // 219: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	150, // 211: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	209, // 212: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	208, // 213: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	228, // 214: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	211, // 215: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	211, // 216: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	212, // 217: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	212, // 218: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	212, // 219: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
 	220, // [220:220] is the sub-list for method output_type
 	220, // [220:220] is the sub-list for method input_type
 	220, // [220:220] is the sub-list for extension type_name
@@ -20589,12 +20648,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[96].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[156].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[157].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[167].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[168].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -20612,7 +20671,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   205,
+			NumMessages:   206,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -110,6 +110,7 @@ const (
 	CommandRecordErasureBackup CommandType = 194
 	CommandBeginRepair         CommandType = 195
 	CommandEndRepair           CommandType = 196
+	CommandSetForming          CommandType = 197
 	CommandDeliver             CommandType = 200
 	CommandDelivered           CommandType = 201
 )
@@ -219,6 +220,7 @@ var commands = [...]description{
 	CommandRecordErasureBackup: {make: func() proto.Message { return new(RecordErasureBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandBeginRepair:         {make: func() proto.Message { return new(BeginRepair) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandEndRepair:           {make: func() proto.Message { return new(EndRepair) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandSetForming:          {make: func() proto.Message { return new(SetForming) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandDeliver:             {make: func() proto.Message { return new(Deliver) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 	CommandDelivered:           {make: func() proto.Message { return new(Delivered) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 }
@@ -434,6 +436,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandBeginRepair, true
 	case *EndRepair:
 		return CommandEndRepair, true
+	case *SetForming:
+		return CommandSetForming, true
 	case *Deliver:
 		return CommandDeliver, true
 	case *Delivered:

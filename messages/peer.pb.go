@@ -4691,6 +4691,7 @@ type Server struct {
 	Incarnation   uint64                 `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Voter         bool                   `protobuf:"varint,3,opt,name=voter,proto3" json:"voter,omitempty"`
 	CaughtUp      bool                   `protobuf:"varint,4,opt,name=caught_up,json=caughtUp,proto3" json:"caught_up,omitempty"` // it has all but the latest of the leader's log
+	Mismatched    bool                   `protobuf:"varint,20,opt,name=mismatched,proto3" json:"mismatched,omitempty"`            // its digest differed from the leader's at the last comparison
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4749,6 +4750,13 @@ func (x *Server) GetVoter() bool {
 func (x *Server) GetCaughtUp() bool {
 	if x != nil {
 		return x.CaughtUp
+	}
+	return false
+}
+
+func (x *Server) GetMismatched() bool {
+	if x != nil {
+		return x.Mismatched
 	}
 	return false
 }
@@ -4954,6 +4962,7 @@ type HostedResponse struct {
 	Open          bool                   `protobuf:"varint,1,opt,name=open,proto3" json:"open,omitempty"`
 	Incarnation   uint64                 `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Current       bool                   `protobuf:"varint,3,opt,name=current,proto3" json:"current,omitempty"` // it has applied all that its group had committed at some moment since it was opened
+	Voters        uint32                 `protobuf:"varint,4,opt,name=voters,proto3" json:"voters,omitempty"`   // in its own latest configuration
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5009,6 +5018,13 @@ func (x *HostedResponse) GetCurrent() bool {
 	return false
 }
 
+func (x *HostedResponse) GetVoters() uint32 {
+	if x != nil {
+		return x.Voters
+	}
+	return 0
+}
+
 // DigestRequest asks a node for the digest of its replica's state at an index of
 // a group's log. With most, it tells the one that most replicas have there: a
 // replica that has another stops.
@@ -5017,6 +5033,7 @@ type DigestRequest struct {
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	Most          *uint64                `protobuf:"fixed64,3,opt,name=most,proto3,oneof" json:"most,omitempty"`
+	Witnesses     []string               `protobuf:"bytes,4,rep,name=witnesses,proto3" json:"witnesses,omitempty"` // with most: the nodes that have that digest; empty from earlier releases
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5070,6 +5087,13 @@ func (x *DigestRequest) GetMost() uint64 {
 		return *x.Most
 	}
 	return 0
+}
+
+func (x *DigestRequest) GetWitnesses() []string {
+	if x != nil {
+		return x.Witnesses
+	}
+	return nil
 }
 
 type DigestResponse struct {
@@ -9145,12 +9169,15 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x0eServersRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\"<\n" +
 	"\x0fServersResponse\x12)\n" +
-	"\aservers\x18\x01 \x03(\v2\x0f.flow.v1.ServerR\aservers\"q\n" +
+	"\aservers\x18\x01 \x03(\v2\x0f.flow.v1.ServerR\aservers\"\x91\x01\n" +
 	"\x06Server\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x14\n" +
 	"\x05voter\x18\x03 \x01(\bR\x05voter\x12\x1b\n" +
-	"\tcaught_up\x18\x04 \x01(\bR\bcaughtUp\"\x87\x01\n" +
+	"\tcaught_up\x18\x04 \x01(\bR\bcaughtUp\x12\x1e\n" +
+	"\n" +
+	"mismatched\x18\x14 \x01(\bR\n" +
+	"mismatched\"\x87\x01\n" +
 	"\x06Gossip\x12%\n" +
 	"\x04node\x18\x01 \x01(\v2\x11.flow.v1.NodeInfoR\x04node\x12\x1d\n" +
 	"\n" +
@@ -9163,15 +9190,17 @@ const file_messages_peer_proto_rawDesc = "" +
 	"placements\x18\x01 \x03(\v2\x17.flow.v1.GroupPlacementR\n" +
 	"placements\"%\n" +
 	"\rHostedRequest\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\rR\x05group\"`\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\"x\n" +
 	"\x0eHostedResponse\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\bR\x04open\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x18\n" +
-	"\acurrent\x18\x03 \x01(\bR\acurrent\"]\n" +
+	"\acurrent\x18\x03 \x01(\bR\acurrent\x12\x16\n" +
+	"\x06voters\x18\x04 \x01(\rR\x06voters\"{\n" +
 	"\rDigestRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x17\n" +
-	"\x04most\x18\x03 \x01(\x06H\x00R\x04most\x88\x01\x01B\a\n" +
+	"\x04most\x18\x03 \x01(\x06H\x00R\x04most\x88\x01\x01\x12\x1c\n" +
+	"\twitnesses\x18\x04 \x03(\tR\twitnessesB\a\n" +
 	"\x05_most\">\n" +
 	"\x0eDigestResponse\x12\x14\n" +
 	"\x05known\x18\x01 \x01(\bR\x05known\x12\x16\n" +

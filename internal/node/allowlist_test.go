@@ -44,7 +44,7 @@ var (
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered
 		ConfigureIndexes PruneIndexes ImportActors ExpectSocket AbandonSockets
-		BeginRepair EndRepair
+		BeginRepair EndRepair SetForming
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
 		Backfill ChangeSchedule FireSchedules TransferSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
