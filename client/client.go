@@ -120,7 +120,9 @@ type Client struct {
 // node is one node's API.
 type node struct {
 	address string
-	lanes   []*lane
+	// Each is a *lane. If a field or method of Client led to that type, every package that uses a
+	// Client would compile the generic methods of all services again.
+	lanes   []any
 	singles *singles // nil: it is reached by TLS or a proxy
 
 	mu   sync.Mutex
@@ -227,17 +229,17 @@ func (c *Client) Close() {
 	}
 }
 
-// lane gives the next of the node's connections.
-func (n *node) lane() *lane {
+// nextLane returns the next of the node's connections.
+func nextLane(n *node) *lane {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.next = (n.next + 1) % len(n.lanes)
-	return n.lanes[n.next]
+	return n.lanes[n.next].(*lane)
 }
 
 func (n *node) close() {
 	for _, l := range n.lanes {
-		l.convoys.close()
+		l.(*lane).convoys.close()
 	}
 	if n.singles != nil {
 		n.singles.forget()

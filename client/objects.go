@@ -24,7 +24,7 @@ func (c *Client) Create(ctx context.Context, object *messages.Object) (*messages
 		object = proto.CloneOf(object)
 		object.Id = uuid.NewString() // so that the object is known again when it is sent twice
 	}
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.objects.Create(ctx, connect.NewRequest(&messages.CreateRequest{Object: object})))
 	})
 }
@@ -34,7 +34,7 @@ func (c *Client) Create(ctx context.Context, object *messages.Object) (*messages
 // When a processor's code changes, its functions are read again. Errors:
 // NotFound, Invalid, Conflict (the version moved on), Unavailable.
 func (c *Client) Update(ctx context.Context, m *messages.UpdateRequest) (*messages.ObjectResponse, error) {
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.objects.Update(ctx, connect.NewRequest(m)))
 	})
 }
@@ -43,7 +43,7 @@ func (c *Client) Update(ctx context.Context, m *messages.UpdateRequest) (*messag
 // holds calls is refused with Conflict. Errors: NotFound, Conflict, Unavailable.
 func (c *Client) Delete(ctx context.Context, kind messages.Kind, name string, force bool) (*messages.ObjectResponse, error) {
 	sent := 0
-	response, err := c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	response, err := change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		sent++
 		return answer(to.objects.Delete(ctx, connect.NewRequest(&messages.DeleteRequest{Kind: kind, Name: name, Force: force})))
 	})
@@ -156,7 +156,7 @@ func (c *Client) watchOnce(ctx context.Context, kind messages.Kind, name string,
 // its branch again. The object's Status follows its RequestedStatus: Watch shows
 // when. Errors: NotFound, Invalid, Unavailable.
 func (c *Client) Control(ctx context.Context, processor, action string) (*messages.ObjectResponse, error) {
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.objects.Control(ctx, connect.NewRequest(&messages.ControlRequest{Processor: processor, Action: action})))
 	})
 }
@@ -184,7 +184,7 @@ func (c *Client) Topology(ctx context.Context, request *messages.TopologyRequest
 }
 
 // change carries out a change of the model.
-func (c *Client) change(ctx context.Context, try func(context.Context, *lane) (*messages.ObjectResponse, error)) (*messages.ObjectResponse, error) {
+func change(ctx context.Context, c *Client, try func(context.Context, *lane) (*messages.ObjectResponse, error)) (*messages.ObjectResponse, error) {
 	response, err := do(ctx, c, try)
 	c.wrote(response.GetPosition())
 	return response, err

@@ -61,7 +61,7 @@ func (c *Client) BackupWithout(ctx context.Context, after []*messages.Position, 
 // backup's first line, in Unix microseconds. Network reports the age of the last recorded backup.
 // Errors: Unavailable (a node runs an older version).
 func (c *Client) BackupKept(ctx context.Context, began int64) error {
-	_, err := c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	_, err := change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.whole.BackupKept(ctx, connect.NewRequest(&messages.BackupKeptRequest{Began: began})))
 	})
 	return err
@@ -70,7 +70,7 @@ func (c *Client) BackupKept(ctx context.Context, began int64) error {
 // Pause stops all slots and schedules in the network. New calls are queued until Resume.
 // Errors: Unavailable.
 func (c *Client) Pause(ctx context.Context) (*messages.ObjectResponse, error) {
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.whole.Pause(ctx, connect.NewRequest(&messages.PauseRequest{})))
 	})
 }
@@ -78,7 +78,7 @@ func (c *Client) Pause(ctx context.Context) (*messages.ObjectResponse, error) {
 // Resume resumes a paused network.
 // Errors: Unavailable.
 func (c *Client) Resume(ctx context.Context) (*messages.ObjectResponse, error) {
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.whole.Resume(ctx, connect.NewRequest(&messages.ResumeRequest{})))
 	})
 }
@@ -87,7 +87,7 @@ func (c *Client) Resume(ctx context.Context) (*messages.ObjectResponse, error) {
 // support. Nodes of older versions can no longer join.
 // Errors: Unavailable.
 func (c *Client) FinishUpgrade(ctx context.Context) (*messages.ObjectResponse, error) {
-	return c.change(ctx, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
+	return change(ctx, c, func(ctx context.Context, to *lane) (*messages.ObjectResponse, error) {
 		return answer(to.whole.FinishUpgrade(ctx, connect.NewRequest(&messages.FinishUpgradeRequest{})))
 	})
 }

@@ -44,7 +44,7 @@ func doAs[T any](ctx context.Context, c *Client, as asks, try func(ctx context.C
 		if err == nil {
 			var answer T
 			began := time.Now()
-			if answer, err = try(ctx, n.lane()); err == nil {
+			if answer, err = try(ctx, nextLane(n)); err == nil {
 				c.reached.Store(true)
 				return answer, nil
 			}

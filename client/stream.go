@@ -187,7 +187,7 @@ func (s *Stream) run() {
 		answered := false
 		n, err := s.client.node(s.ctx)
 		if err == nil {
-			answered, err = s.session(n.lane())
+			answered, err = runSession(s, nextLane(n))
 			if err == nil {
 				return
 			}
@@ -244,8 +244,8 @@ func (s *Stream) fail(err error) {
 	}
 }
 
-// session speaks to one node until all is answered (nil), or the node fails.
-func (s *Stream) session(to *lane) (answered bool, err error) {
+// runSession speaks to one node until all is answered (nil), or the node fails.
+func runSession(s *Stream, to *lane) (answered bool, err error) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	stream := to.tasks.Stream(ctx)
 	// Receive hears of the context's end only through this: while the request's
@@ -254,7 +254,7 @@ func (s *Stream) session(to *lane) (answered bool, err error) {
 	s.restart()
 	sent := make(chan error, 1)
 	go func() {
-		err := s.sendAll(ctx, stream)
+		err := sendAll(ctx, s, stream)
 		if err != nil {
 			cancel() // Receive must not wait for a node that takes nothing
 		}
@@ -293,7 +293,7 @@ func (s *Stream) restart() {
 
 // sendAll sends what is due, as it becomes due, and closes its side when no
 // more can come.
-func (s *Stream) sendAll(ctx context.Context, stream *connect.BidiStreamForClient[messages.StreamRequest, messages.StreamResponse]) error {
+func sendAll(ctx context.Context, s *Stream, stream *connect.BidiStreamForClient[messages.StreamRequest, messages.StreamResponse]) error {
 	for {
 		m, wait, finished := s.next()
 		if finished {

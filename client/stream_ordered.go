@@ -33,7 +33,7 @@ func (s *Stream) sendOrdered() {
 			as.end = first.queued.Add(time.Duration(timeout) * time.Millisecond)
 		}
 		_, err := doAs(s.ctx, s.client, as, func(ctx context.Context, to *lane) (struct{}, error) {
-			return struct{}{}, s.sendBatch(ctx, to, s.orderedBatch())
+			return struct{}{}, sendBatch(ctx, s, to, s.orderedBatch())
 		})
 		if endsStream(s.ctx, err) {
 			s.fail(err)
@@ -61,7 +61,7 @@ func (s *Stream) orderedBatch() []*request {
 
 // sendBatch sends calls, and delivers their final answers. If there are none, it returns the first
 // call's error.
-func (s *Stream) sendBatch(ctx context.Context, to *lane, batch []*request) error {
+func sendBatch(ctx context.Context, s *Stream, to *lane, batch []*request) error {
 	m := &messages.SendRequest{Details: true}
 	for _, r := range batch {
 		m.Items = append(m.Items, &messages.SendItem{Run: r.message.Run})

@@ -60,14 +60,14 @@ func (c *Client) Rerun(ctx context.Context, m *messages.RerunRequest) (*messages
 // workflow's timeouts are suspended.
 // Errors: NotFound, Invalid, Unavailable.
 func (c *Client) PauseWorkflow(ctx context.Context, id string) (*messages.CallInfo, error) {
-	return c.steer(ctx, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
+	return steer(ctx, c, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
 		return to.flows.Pause(ctx, connect.NewRequest(&messages.SteerRequest{Id: id}))
 	})
 }
 
 // ResumeWorkflow resumes a paused workflow. Errors are those of PauseWorkflow.
 func (c *Client) ResumeWorkflow(ctx context.Context, id string) (*messages.CallInfo, error) {
-	return c.steer(ctx, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
+	return steer(ctx, c, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
 		return to.flows.Resume(ctx, connect.NewRequest(&messages.SteerRequest{Id: id}))
 	})
 }
@@ -101,7 +101,7 @@ func (c *Client) Answer(ctx context.Context, m *messages.AnswerRequest) (*messag
 	})
 	if lost != nil {
 		if network, _ := c.Network(ctx); network.GetFeatureLevel() >= messages.LevelDurable {
-			return c.steer(ctx, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
+			return steer(ctx, c, func(ctx context.Context, to *lane) (*connect.Response[messages.CallInfo], error) {
 				return to.flows.Answer(ctx, connect.NewRequest(m))
 			})
 		}
@@ -112,7 +112,7 @@ func (c *Client) Answer(ctx context.Context, m *messages.AnswerRequest) (*messag
 	return info, err
 }
 
-func (c *Client) steer(ctx context.Context, ask func(context.Context, *lane) (*connect.Response[messages.CallInfo], error)) (*messages.CallInfo, error) {
+func steer(ctx context.Context, c *Client, ask func(context.Context, *lane) (*connect.Response[messages.CallInfo], error)) (*messages.CallInfo, error) {
 	info, err := do(ctx, c, func(ctx context.Context, to *lane) (*messages.CallInfo, error) { return answer(ask(ctx, to)) })
 	c.wrote(info.GetPosition())
 	return info, err
