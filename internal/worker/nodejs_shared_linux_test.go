@@ -282,7 +282,7 @@ exports.parent = (id) => flow.call(id).result()`)
 
 func TestSharedNodeJSUncaughtErrorFailsOnlyItsCall(t *testing.T) {
 	p := newNodePool(t, `
-const stops = () => aborted().then(() => gate(thisCall().id).open())
+const stops = () => aborted().then(gate(thisCall().id).open)
 exports.timer = () => { setTimeout(() => { throw new Error("own") }); stops(); return new Promise(() => {}) }
 exports.rejects = () => { Promise.reject(new Error("own")); return stops() }
 exports.callback = () => { require("fs").stat("/", () => { throw new Error("own") }); return stops().then(() => { throw new Error("other") }) }

@@ -116,7 +116,7 @@ func (p *testPool) join() lane {
 			switch e := e.(type) {
 			case SharedOutput:
 				p.output <- string(e.Text)
-			case Stray:
+			case Stray, Warning:
 				p.strays <- e
 			default:
 				events <- e

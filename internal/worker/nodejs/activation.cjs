@@ -9,6 +9,7 @@ const { classOf, warn } = require('./inspection.cjs');
 const { Merger, define, isEqual, isPlain } = require('./merger.cjs');
 const { isObject, moduleObjects, privateObjects, reachable } = require('./owners.cjs');
 const { Originals, draft, hasStoredBlobs, send } = require('./stored.cjs');
+const { lateUse } = require('./transaction.cjs');
 const { Writes, declareMaps } = require('./writes.cjs');
 
 const MAX_DEPTH = 2000; // decoding overflows the stack at a smaller depth than encoding does
@@ -44,9 +45,9 @@ class Activation {
     this.instance = new transaction.actor();
     this.loadTime = Math.floor(performance.now() - began) + 1; // milliseconds
     transaction.constructing = false;
-    this.maps = declareMaps(this.instance);
-    /** Those of the running method. @type {InstanceType<typeof Writes> | undefined} */
-    this.writes = undefined;
+    this.maps = declareMaps(this.instance, this);
+    /** The running method's transaction. An idle instance has none. @type {typeof transaction | undefined} */
+    this.transaction = undefined;
     /** The properties that the constructor gives a value. @type {string[]} */
     this.preset = [];
     this.preset = this.names().filter((name) => this.instance[name] !== undefined);
@@ -59,6 +60,7 @@ class Activation {
     this.tag = '';
     this.hasBlobs = false;
     this.actor = transaction.actor;
+    this.actorId = transaction.actorId;
     this.known = classOf(this.actor);
     /** The running method, or else the last one, and whether it gets the costly checks. */
     this.method = '';
@@ -117,8 +119,20 @@ class Activation {
    * @param {import('./call.cjs').AnyCall} call @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction @param {import('./writes.cjs').Context} context @param {string} tag
    */
   begin(call, transaction, context, tag) {
-    this.writes = transaction.writes = new Writes(call, this.instance, this.maps, context, tag);
+    this.transaction = transaction;
+    transaction.writes = new Writes(call, this.instance, this.maps, context, tag);
     transaction.activation = this;
+  }
+
+  /** Opens a map in the running method. A shared queue may run that method's code in another call's context. @param {string} name */
+  openMap(name, setting = false) {
+    const { transaction } = this;
+    const scope = this.runner.strays.origin.getStore()?.scope;
+    const isLeftOver = scope?.closed && scope.activation === this;
+    if (transaction && !transaction.closed && !isLeftOver) return transaction.openOwnMap(name, setting);
+    // A module may have cached the map of an earlier instance of the same actor.
+    if (scope && scope.actor === this.actor && scope.actorId === this.actorId) return scope.openMap(name, setting);
+    throw lateUse(this.actor, name);
   }
 
   /** Reports whether an instance that has been used can load a state. @param {Record<string, unknown>} [stored] */
@@ -220,9 +234,10 @@ class Activation {
    * @param {import('./call.cjs').AnyCall} call @param {boolean} initial whether values from the constructor count as a change until they are stored
    */
   changed(call, initial) {
-    const required = this.writes?.finish(checkPlain);
-    if (this.maps.length && this.hasReferences()) this.writes?.detach(this.detached);
-    this.writes = undefined;
+    const writes = this.transaction?.writes;
+    const required = writes?.finish(checkPlain);
+    if (this.maps.length && this.hasReferences()) writes?.detach(this.detached);
+    this.transaction = undefined;
     this.left = this.values();
     const state = this.encode(false, this.left);
     this.hasBlobs = hasStoredBlobs(state);

@@ -50,6 +50,8 @@ class Call {
     this.interruption = null;
     /** Whether the API requests of its remaining code are refused. */
     this.isFenced = false;
+    /** Whether asynchronous stack traces show which code it awaits. */
+    this.isTraced = false;
     /** Holds the uncaught error with which the call will fail. @type {{error: unknown} | null} */
     this.uncaught = null;
     this.aborts = aborts;

@@ -95,6 +95,7 @@ class ConcurrentScheduler {
       if (this.isIdle()) runner.variables.reset();
       const call = new Call(runner, request);
       this.calls.set(call.seq, call);
+      runner.ownership?.sample(call);
       const running = this.context.run(call.origin, run, call, request.arguments);
       if (running instanceof Promise) void running.then((answer) => this.respond(call, answer));
       else this.respond(call, running);

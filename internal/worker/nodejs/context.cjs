@@ -1,21 +1,61 @@
 'use strict';
-// The value of thisCall().
+// Implements thisCall() and bindCall().
 
+const { AsyncResource } = require('node:async_hooks');
 const { encodeReport } = require('./progress.cjs');
 
-/** @param {import('./runner.cjs').AnyRunner} runner @returns {import('elasticcode').ThisCall} */
+/**
+ * @typedef {import('./runner.cjs').AnyRunner} Runner
+ * @typedef {import('./call.cjs').AnyCall} Call
+ */
+
+/** Returns the origin of the running code. @param {Runner} runner @param {Call} call the current one */
+function originOf(runner, call) {
+  const stored = runner.strays.origin.getStore();
+  // A callback of a pooled connection has the origin of an earlier call.
+  return stored && (stored.call === call || stored.scope) ? (stored.boundTo ?? stored) : call.origin;
+}
+
+/**
+ * Returns the step of a durable call that the running code is part of. In another call's context, it returns the latest step.
+ * @param {Runner} runner @param {InstanceType<typeof import('./execution.cjs').Execution>} execution
+ */
+function stepOf(runner, execution) {
+  const stored = runner.strays.origin.getStore();
+  if (stored?.execution) return undefined;
+  const call = stored?.call?.durable === execution.id ? stored.call : execution.call;
+  return call.origin.step === undefined ? undefined : call;
+}
+
+/** Binds a function to the current call, and to the values of every AsyncLocalStorage. @param {Runner} runner @param {Function} code @returns {Function} */
+function bindCall(runner, code) {
+  const { ownership, scheduler, strays } = runner;
+  const call = strays.origin.getStore() ? scheduler.current() : runner.running();
+  if (!call) return code;
+  ownership?.check('bindCall()');
+  const boundTo = originOf(runner, call);
+  const context = strays.origin.run({ ...boundTo, boundTo }, () => new AsyncResource('FlowBoundCall'));
+  /** @this {unknown} @param {unknown[]} args */
+  function bound(...args) {
+    const run = () => code.apply(this, args);
+    return context.runInAsyncScope(ownership && boundTo.call ? () => ownership.run(call, run, true) : run);
+  }
+  return Object.defineProperties(bound, { name: { value: code.name }, length: { value: code.length } });
+}
+
+/** @param {Runner} runner @returns {import('elasticcode').ThisCall} */
 function thisCall(runner) {
   const call = runner.scheduler.current();
   if (!call) throw new Error('no call is running');
   const { tracking, target } = call;
-  const stored = runner.strays.origin.getStore();
-  // A callback of a pooled connection has the origin of an earlier call.
-  const origin = stored && (stored.call === call || stored.scope) ? stored : call.origin;
+  const origin = originOf(runner, call);
   const { scope, execution } = origin;
   /** A durable function keeps this value across its turns, and its steps may use it too. */
   const attempt = () => {
-    const running = execution && runner.running();
-    return running && running.durable === execution.id ? running : call;
+    if (!execution) return call;
+    const current = runner.scheduler.current();
+    if (current?.durable !== execution.id) return execution.call;
+    return current.ended ? call : current;
   };
   /** @param {string} name */
   const ofActor = (name) => {
@@ -29,8 +69,7 @@ function thisCall(runner) {
     subject: scope?.subject ?? '',
     lastCheckpoint: origin.checkpoint,
     get signal() {
-      const inStep = runner.strays.origin.getStore()?.step !== undefined;
-      return execution?.signal && !inStep ? execution.signal.signal : attempt().signal;
+      return execution?.signal && !stepOf(runner, execution) ? execution.signal.signal : attempt().signal;
     },
     get stopping() {
       return execution ? undefined : runner.live.stopping();
@@ -58,4 +97,4 @@ function thisCall(runner) {
   };
 }
 
-module.exports = { thisCall };
+module.exports = { bindCall, stepOf, thisCall };

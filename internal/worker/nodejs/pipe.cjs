@@ -10,7 +10,7 @@ const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // a pipe's capacity
 const [RUN, HELLO, CANCEL, STAYS, OVERDUE] = [1, 2, 3, 4, 6]; // frames from the node
-const [SAID, WAITS, GOES, ALIVE, OUTPUT, READ_MAP] = [9, 10, 11, 18, 19, 20];
+const [SAID, WAITS, GOES, ALIVE, OUTPUT, READ_MAP, WARNING] = [9, 10, 11, 18, 19, 20, 21];
 const [READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT, STRAY, CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS] = [1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15, 16, 17];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS] = [1, 2, 5, 6, 7, 8, 9, 100, 101];
 const IDS = 36; // bytes of an id
@@ -295,6 +295,9 @@ const writeReady = (manifest) => writeText(READY, Buffer.from(manifest));
 /** Sends output that belongs to no running call. @param {Buffer} text */
 const writeOutput = (text) => writeText(OUTPUT, text);
 
+/** Sends a warning about the code to the node's log and to `flowcli doctor`. @param {string} text */
+const writeWarning = (text) => writeText(WARNING, Buffer.from(text));
+
 /** Sends a concurrent call's last progress report and its new output. @param {number} seq @param {Buffer} report @param {Buffer} text */
 function writeSaid(seq, report, text) {
   const size = Buffer.alloc(4);
@@ -317,5 +320,5 @@ const writeWant = () => send(Buffer.from([0, 0, 0, 1, WANT]));
 module.exports = {
   REQUESTS, CANCEL, OVERDUE, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS,
   Requests, batch, flush, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeMapRead, writeProgress, writeStray, writeReady, writeLend, writeWant,
-  writeAlive, writeGoes, writeOutput, writeSaid, writeWaits,
+  writeAlive, writeGoes, writeOutput, writeSaid, writeWaits, writeWarning,
 };

@@ -10,7 +10,7 @@ const worker = require('elasticcode/lib/worker.cjs');
 const pipe = require('./pipe.cjs');
 const { Blobs } = require('./blobs.cjs');
 const { Exit } = require('./call.cjs');
-const { thisCall } = require('./context.cjs');
+const { bindCall, thisCall } = require('./context.cjs');
 const { reportConversions } = require('./conversions.cjs');
 const { Inputs } = require('./inputs.cjs');
 const { Live } = require('./live.cjs');
@@ -64,6 +64,8 @@ class Runner {
     this.inputs = new Inputs(hello.blobs, () => this.running());
     this.blobs = new Blobs(Boolean(hello.blobs));
     this.strays = new Strays();
+    /** @type {InstanceType<typeof import('./ownership.cjs').Ownership> | undefined} */
+    this.ownership = hello.together ? new (require('./ownership.cjs').Ownership)(this.strays.origin, Boolean(hello.checked)) : undefined;
     /** @type {Scheduler} */
     this.scheduler = hello.together ? new (require('./concurrent.cjs').ConcurrentScheduler)(this) : new (require('./serial.cjs').SerialScheduler)(this);
     this.variables = new Variables(() => this.scheduler.current(), () => this.strays.origin.getStore()?.execution?.id);
@@ -82,7 +84,11 @@ class Runner {
   /** Lets the package elasticcode see the running call. */
   connectPackage() {
     const { origin } = this.strays;
-    worker.thisCall = () => thisCall(this);
+    worker.thisCall = () => {
+      this.ownership?.check('thisCall()');
+      return thisCall(this);
+    };
+    worker.bindCall = (code) => bindCall(this, code);
     worker.lend = (wait) => {
       const call = origin.getStore()?.call;
       return call ? this.scheduler.lend(call, wait) : wait;
@@ -157,8 +163,15 @@ class Runner {
    */
   enter(call, origin, code, inHooks = !origin.scope) {
     call.origin = origin;
+    const own = this.owned(origin, code); // a hook may hide that it awaits the function
     const hooked = lifecycle.callHooks.length && inHooks;
-    return this.strays.origin.run(origin, invoke, hooked ? () => lifecycle.throughHooks(thisCall(this), code) : code);
+    return this.strays.origin.run(origin, invoke, hooked ? this.owned(origin, () => lifecycle.throughHooks(thisCall(this), own)) : own);
+  }
+
+  /** Marks code as awaited by a shared call. @param {Origin} origin @param {() => any} code */
+  owned({ call }, code) {
+    const { ownership } = this;
+    return ownership && call ? () => ownership.run(call, code, call.isTraced) : code;
   }
 }
 

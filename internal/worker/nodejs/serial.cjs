@@ -38,7 +38,8 @@ class SerialScheduler {
   }
 
   current() {
-    return this.call;
+    const bound = this.runner.strays.origin.getStore()?.boundTo;
+    return bound ? (bound.call ?? bound.execution?.call) : this.call;
   }
 
   isIdle() {

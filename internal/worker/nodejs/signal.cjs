@@ -4,8 +4,8 @@
 const { AsyncResource } = require('node:async_hooks');
 
 class DurableSignal {
-  /** It must be created in the function's asynchronous context. @param {InstanceType<typeof import('./strays.cjs').Strays>['origin']} origins */
-  constructor(origins) {
+  /** It must be created in the function's asynchronous context. @param {() => import('./call.cjs').AnyCall | undefined} step returns the step that is using the signal */
+  constructor(step) {
     const controller = new AbortController();
     this.signal = controller.signal;
     // The listeners are part of the function. In another context, each replay would send their calls again.
@@ -13,8 +13,7 @@ class DurableSignal {
     // A step may pass this signal to fetch, whose listener does I/O and would stall the function. So it listens to the step's own signal.
     for (const method of /** @type {const} */ (['addEventListener', 'removeEventListener'])) {
       const redirected = (/** @type {unknown[]} */ ...args) => {
-        const { step, call } = origins.getStore() ?? {};
-        Reflect.apply(EventTarget.prototype[method], step !== undefined && call ? call.signal : this.signal, args);
+        Reflect.apply(EventTarget.prototype[method], step()?.signal ?? this.signal, args);
       };
       Object.defineProperty(this.signal, method, { value: redirected });
     }

@@ -19,6 +19,7 @@ const MAX_REPORT = 4096; // bytes
  * @property {InstanceType<typeof import('./items.cjs').Stream>} [stream]
  * @property {InstanceType<typeof import('./items.cjs').Stream>} [emitted] replaces stream once another function has emitted an item
  * @property {string} [step] the name of a durable function's step
+ * @property {Origin} [boundTo] the origin that bindCall() has copied
  * @property {unknown} [checkpoint] the last one of an earlier attempt
  */
 

@@ -11,6 +11,9 @@ const { warnLater } = require('./inspection.cjs');
 const MAX_REQUESTS = 256; // of a turn or a plain method
 const MAX_VALUE = 64 << 20;
 
+const ENDED = 'cannot change the actor: the method has already ended; await the code that makes this change, and wrap a queued callback with bindCall()';
+const USES_TRANSACTION = "a method's transaction";
+
 /** @typedef {import('elasticcode/lib/worker.cjs').Request} Request */
 
 /** A read-only method changed something. */
@@ -32,6 +35,12 @@ function cannotWait() {
   throw new TypeError('an actor method cannot await or return a call, because the call is sent only after the method has finished; omit the await, or make the method durable');
 }
 
+/** Returns the error for a map that is used after its method. It also warns, because nothing may await that code. @param {Function} actor @param {string} map */
+function lateUse(actor, map) {
+  warnLater(`${actor.name}.${map} was used after its method had returned, when changes are not stored; await the code that uses it`);
+  return new Error(ENDED);
+}
+
 /** @type {any} */
 const UNSENT = { then: cannotWait, catch: cannotWait, finally: cannotWait, cancel: cannotWait };
 
@@ -50,6 +59,8 @@ class Transaction {
     this.writes = undefined;
     /** @type {{noteDeletion(): void, checkDeletion(): void} | undefined} */
     this.activation = undefined;
+    /** Set for a plain method that shares its process. @type {import('./runner.cjs').AnyRunner['ownership']} */
+    this.ownership = undefined;
     this.deleted = false;
     this.constructing = false;
     this.closed = false;
@@ -63,6 +74,7 @@ class Transaction {
 
   /** @param {Request} request @returns {import('elasticcode').Pending<any>} */
   submit(request) {
+    this.ownership?.check(USES_TRANSACTION);
     this.checkChange();
     const pending = Object.freeze({ ...UNSENT });
     this.submitted.set(pending, this.requests.push(request));
@@ -97,10 +109,16 @@ class Transaction {
     this.#checkedWrites().notify(value);
   }
 
-  /** @param {string} name */
+  /** Opens a map for which only the context has selected this transaction. @param {string} name */
   openMap(name, setting = false) {
+    this.ownership?.check(USES_TRANSACTION);
+    return this.openOwnMap(name, setting);
+  }
+
+  /** @param {string} name @param {boolean} setting */
+  openOwnMap(name, setting) {
     if (setting && this.deleted) throw new BadResult(`the new entry of ${name} would be lost, because deleteState() takes effect when the method returns; submit another call that sets it`);
-    if (this.closed) warnLater(`${this.actor.name}.${name} was used after its method had returned, when changes are not stored; await the code that uses it`);
+    if (this.closed) throw lateUse(this.actor, name);
     return this.#checkedWrites().open(name);
   }
 
@@ -125,7 +143,7 @@ class Transaction {
   }
 
   checkChange() {
-    if (this.closed) throw new Error('cannot change the actor: the method has already ended; await the code that makes this change');
+    if (this.closed) throw new Error(ENDED);
     if (this.constructing) throw new BadResult("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method");
   }
 
@@ -152,4 +170,4 @@ class Transaction {
   }
 }
 
-module.exports = { MAX_REQUESTS, Transaction, requestJSON, sizeOf };
+module.exports = { MAX_REQUESTS, Transaction, lateUse, requestJSON, sizeOf };

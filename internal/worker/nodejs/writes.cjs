@@ -1,7 +1,7 @@
 'use strict';
 // The map writes and notifications of one run of a method.
 
-const { StoredMap, names } = require('elasticcode/lib/stored_map.cjs');
+const { StoredMap, names, owners } = require('elasticcode/lib/stored_map.cjs');
 const { BadResult, decode, encode } = require('elasticcode/lib/values.cjs');
 const { warn } = require('./inspection.cjs');
 const { OpenMap, checkTotals } = require('./maps.cjs');
@@ -14,12 +14,13 @@ class BadValue extends BadResult {
   type = 'bad_value';
 }
 
-/** Returns the names of a new instance's maps, and hides their properties from its state. @param {any} instance */
-function declareMaps(instance) {
+/** Returns the names of a new instance's maps, and hides their properties from its state. @param {any} instance @param {import('elasticcode/lib/worker.cjs').MapOwner} owner */
+function declareMaps(instance, owner) {
   const declared = Object.keys(instance).filter((name) => name[0] !== '_' && instance[name] instanceof StoredMap);
   for (const name of declared) {
     const map = instance[name];
     names.set(map, name);
+    owners.set(map, owners.has(map) && owners.get(map) !== owner ? null : owner);
     const set = () => {
       throw new BadResult(`this.${name} is a StoredMap, so it cannot be replaced; set or delete its entries instead`);
     };
