@@ -48,6 +48,13 @@ class Function:
         named.update(routed)
         return routed
 
+    def call(self, positional: list, named: dict[str, Any]) -> Any:
+        try:
+            return self.function(*positional, **named)
+        except TypeError as error:
+            self.explain(error)
+            raise
+
     def explain(self, error: TypeError) -> None:
         """Adds the signature to an argument error, which has no frame below the caller's."""
         if error.__traceback__ is not None and error.__traceback__.tb_next is None:

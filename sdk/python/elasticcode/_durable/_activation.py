@@ -29,7 +29,9 @@ if TYPE_CHECKING:
     from .._values._declarations import State
     from .._values._originals import Originals
     from ._draft import Store
+    from ._map_handles import MapHandles
     from ._maps import Read
+    from ._writes import Keys
 
     class Run(Protocol):
         """The part of a Transaction that an Activation uses."""
@@ -39,6 +41,7 @@ if TYPE_CHECKING:
         constructing: bool
         writes: Writes | None
         activation: Activation | None
+        separate_keys: Keys | None
 
 
 _TAG = PREFIX.encode()
@@ -62,12 +65,14 @@ class Activation:
         self._slots = Slots(transaction.actor, self._class_defaults.storable_json)
         self._inspector = Inspector(transaction.actor, self._class_defaults)
         self._is_strict = _edition.own() >= 3
+        self._handles = _map_handles(transaction) if self._maps else None
         transaction.constructing, began = True, perf_counter_ns()
         self.instance = self._class_defaults.construct()
         self.load_time = (perf_counter_ns() - began) // 1_000_000 + 1  # milliseconds
         transaction.constructing = False
         if not hasattr(self.instance, "__dict__"):
             raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
+        self._weak_references = 0 if self._handles is None else self._handles.attach(self.instance, self)
         self._sentinel = object()  # it has as many references as an instance that nothing else uses
         self._has_hidden = bool(slots_of(transaction.actor)) or isinstance(self.instance, CONTAINERS)  # data outside __dict__
         self._detached: Detached | None = None
@@ -92,7 +97,7 @@ class Activation:
         for name, value in vars(self.instance).items():
             if name[:1] == "_" and type(value) not in SCALARS:
                 return True
-        return self._has_hidden or count_references(self.instance) != count_references(self._sentinel) or getweakrefcount(self.instance) > 0
+        return self._has_hidden or count_references(self.instance) != count_references(self._sentinel) or getweakrefcount(self.instance) > self._weak_references
 
     def _public(self, allows_caches: bool = False) -> dict[str, Any]:
         state = {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
@@ -115,8 +120,10 @@ class Activation:
 
     def begin(self, transaction: Run, state: dict[str, Any] | None, maps: Sequence[dict[str, Any]], read: Read | None) -> None:
         """Lets a method use stored maps and notify. It precedes load(). The arguments are those of Writes."""
-        self._writes = transaction.writes = Writes(self._maps, state, maps, read)
+        self._writes = transaction.writes = Writes(self._maps, state, maps, read, transaction.separate_keys)
         transaction.activation = self
+        if self._handles is not None:
+            self._handles.begin(transaction)
         if maps:
             self._writes.check_not_maps(self.instance)
 
@@ -272,6 +279,12 @@ class Activation:
     def can_run_ahead(self) -> bool:
         """Reports whether the state's JSON is all that the next method needs."""
         return not self._has_blobs
+
+
+def _map_handles(transaction: Run) -> MapHandles:
+    from ._map_handles import MapHandles  # slow to import
+
+    return MapHandles(transaction)
 
 
 def _is_blank(value: Any) -> bool:

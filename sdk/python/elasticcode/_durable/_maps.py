@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import heapq
 import itertools
@@ -10,10 +9,9 @@ import json
 import re
 import threading
 import typing
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any, Callable, NamedTuple
 
-from .. import _worker
 from .._values._annotations import Scope
 from .._values._declarations import check_declared
 from .._values._differences import difference
@@ -26,6 +24,8 @@ from .._values._writer import SCALARS
 from ._depth import check_depth
 from ._detached import MAX_WATCHED, Detached
 from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, key_size, order_of
+from ._key_aliases import KeyAliases
+from ._map_handles import map_property
 from ._parts import Parts
 from ._warnings import warn
 
@@ -66,18 +66,8 @@ def declare(cls: type) -> dict[str, Declared]:
         if name.startswith("_"):
             raise Rejected(f"{place} cannot be a StoredMap, because private attributes are not stored; remove the underscore")
         found[name] = Declared(name, place, *([scope.compile(each) for each in typing.get_args(resolved)] or [ANY, ANY]))
-        setattr(cls, name, _property(origin(), name, place))
+        setattr(cls, name, map_property(origin(), name, place))
     return found
-
-
-def _property(handle: Any, name: str, place: str) -> property:
-    def assign(_: object, value: object) -> None:
-        running = _worker.scope.get()
-        if not (type(value) is type(handle) and running is not None and running.constructing):
-            raise Rejected(f"{place} is a StoredMap, so it cannot be replaced; set or delete its entries instead")
-
-    handle._name = name
-    return property(lambda _: handle, assign)
 
 
 def _decode(text: str) -> Any:
@@ -104,28 +94,27 @@ class _Page:
 class OpenMap:
     """The entries of one map that a method has fetched or written."""
 
-    def __init__(self, declared: Declared, read: Read) -> None:
+    def __init__(self, declared: Declared, read: Read, separate: Collection[Order] = ()) -> None:
         self._declared, self._read = declared, read
         self._values: dict[Order, Any] = {}  # _ABSENT if the key has no entry
         self._fetched: dict[Order, bytes] = {}  # the original JSON of the values that can change in place
         self._written: set[Order] = set()
         self._unknown: dict[Order, UnknownFields] = {}  # of the fetched values that have undeclared fields
-        self._listed: dict[Any, Order] = {}  # the keys that were listed with another type than they are stored with
+        self._aliases = KeyAliases(declared.place, separate)
         self._size, self._sweep_at = 0, _SWEEP_BYTES
         self._lock = threading.RLock()  # a thread must not take or set a value that a sweep is dropping
 
     def get(self, key: Any, default: Any) -> Any:
-        value = self._value(self._order(key))
-        if value is _ABSENT and (number := self._as_number(key)) is not None and (value := self._value(number)) is not _ABSENT:
-            self._listed[key] = number
+        value = self._value(self._aliases.order(key))
+        if value is _ABSENT and (number := self._as_number(key)) is not None and number not in self._aliases.separate:
+            if self._has_loaded(number):
+                self._aliases.warn_about_mixing()
+            if (value := self._value(number)) is not _ABSENT:
+                self._aliases.add(key, number)
         return default if value is _ABSENT else value
 
-    def _order(self, key: Any) -> Order:
-        """Like order_of, but a listed key leads to its entry."""
-        with contextlib.suppress(KeyError, TypeError):
-            if self._listed:
-                return self._listed[key]
-        return order_of(key)
+    def _has_loaded(self, order: Order) -> bool:
+        return self._values.get(order, _ABSENT) is not _ABSENT
 
     def _as_number(self, key: Any) -> Order | None:
         """Returns the integer key that a map of strings would list as a key, if there is one."""
@@ -142,11 +131,12 @@ class OpenMap:
             return self._values[order]
 
     def put(self, key: Any, value: Any) -> None:
-        order = self._order(key)
+        order = self._aliases.order(key)
         check_declared(self._declared.key, key, f"a key of {self._declared.place}")
         if type(key) not in self._declared.key.exact:
             self._warn_if_changed(key, order)
         self._write(order, value)
+        self._aliases.note_copy(key)
 
     def _warn_if_changed(self, key: Any, order: Order) -> None:
         """A changed key is not an error, because lookups still find its entry."""
@@ -164,6 +154,8 @@ class OpenMap:
             return self.get(key, _ABSENT) is not _ABSENT
         except _Unreadable:
             return True
+        finally:
+            self._aliases.note_copy(key)
 
     def keys(self, limit: int | None) -> Iterator[Any]:
         """Like contains, it accepts any value. It loads the others, because most loops read them next."""
@@ -190,8 +182,7 @@ class OpenMap:
         warn(f"a stored key of {self._declared.place} does not have its declared type; delete the entry, and set it again with a converted key")
         if own is not None and self._exists(own):  # another entry has the converted key
             return tuple(stored) if type(stored) is list else stored
-        with contextlib.suppress(TypeError):
-            self._listed[key] = order
+        self._aliases.add(key, order)
         return key
 
     def _exists(self, order: Order) -> bool:
@@ -207,9 +198,16 @@ class OpenMap:
     def delete(self, key: Any) -> None:
         if not self.contains(key):
             raise KeyError(key)
-        self._write(self._order(key), _ABSENT)
-        with contextlib.suppress(TypeError):
-            self._listed.pop(key, None)  # setting the key again stores it with its declared type
+        self._write(order := self._aliases.order(key), _ABSENT)
+        self._aliases.note_deletion(key, order)
+
+    def lost_keys(self) -> dict[Order, Order]:
+        """Returns the stored keys whose entries a conversion has deleted, each with its converted key."""
+        return {old: new for old, new in self._aliases.conversions.items() if not self._has_loaded(old) and new not in self._written}
+
+    def has_converted(self, keys: dict[Order, Order]) -> bool:
+        """Reports whether the method has deleted all of another run's lost_keys, and has set a converted key."""
+        return all(old in self._written and not self._has_loaded(old) for old in keys) and any(map(self._has_loaded, keys.values()))
 
     def _write(self, order: Order, value: Any) -> None:
         with self._lock:
@@ -234,7 +232,7 @@ class OpenMap:
             return order_of((bound,))  # on its own, it would sort before every tuple
         if declared.exact in (frozenset({str}), frozenset({int})) and not isinstance(bound, tuple(declared.exact)):
             warn(f"a bound of a range of {self._declared.place} has the type {type(bound).__name__}, which sorts apart from {declared.name}; convert the bound")
-        return self._order(bound)
+        return self._aliases.order(bound)
 
     def _stored(self, query: dict[str, Any], skipped: set[Order]) -> Iterator[tuple[Order, Any]]:
         while True:

@@ -16,7 +16,9 @@ if TYPE_CHECKING:
     from types import ModuleType
     from typing import Any, Callable
 
+    from ._map_handles import MapHandles
     from ._maps import OpenMap
+    from ._writes import Keys
 
     Encode = Callable[..., bytes]  # takes a value and its name for errors, and returns its JSON; see Draft for `blobs`
 
@@ -82,6 +84,8 @@ class Transaction:
     is_ahead = False  # the method may have started from an uncommitted state
     postponed = False
     activation: Activation | None = None  # once the actor is constructed
+    map_handles: MapHandles | None = None  # if the actor has stored maps
+    separate_keys: Keys | None = None  # in a second run; see _key_conversion
 
     def __init__(self, actor: type | None, actor_id: str, subject: str = "") -> None:
         self.actor, self.actor_id, self.subject = actor, actor_id, subject

@@ -13,7 +13,10 @@ if TYPE_CHECKING:
     from typing import Any
 
     from ._detached import Detached
+    from ._entries import Order
     from ._maps import Declared, OpenMap, Read
+
+    Keys = dict[str, dict[Order, Order]]  # OpenMap.lost_keys by the map's name
 
 
 def declared_maps(cls: type) -> dict[str, Declared]:
@@ -35,8 +38,9 @@ def check_not_attributes(declared: dict[str, Declared], state: dict[str, Any]) -
 class Writes:
     """It imports the rest only if a method uses a map or notifies."""
 
-    def __init__(self, declared: dict[str, Declared], state: dict[str, Any] | None, stored: Sequence[dict[str, Any]], read: Read | None) -> None:
-        """stored is the member `maps` of the context. A durable method has no read."""
+    def __init__(self, declared: dict[str, Declared], state: dict[str, Any] | None, stored: Sequence[dict[str, Any]], read: Read | None, separate: Keys | None) -> None:
+        """stored is the member `maps` of the context. A durable method has no read. separate keys get no aliases."""
+        self._separate = separate or {}
         self._declared, self._has_state, self._stored, self._read = declared, state is not None, stored, read
         self._open: dict[str, OpenMap] = {}
         self._written: dict[str, list[tuple[str, int]]] = {}
@@ -59,8 +63,14 @@ class Writes:
 
             if self._read is None:
                 raise Rejected(f"a @durable method cannot use the StoredMap {name}; use it in a method that is not durable")
-            self._open.setdefault(name, OpenMap(self._declared[name], self._read))
+            self._open.setdefault(name, OpenMap(self._declared[name], self._read, self._separate.get(name, ())))
         return self._open[name]
+
+    def lost_keys(self) -> Keys:
+        return {name: keys for name, each in [*self._open.items()] if (keys := each.lost_keys())}
+
+    def has_converted_keys(self) -> bool:
+        return any(self.open(name).has_converted(keys) for name, keys in self._separate.items())
 
     def notify(self, value: Any) -> None:
         from ._entries import check_totals, encode

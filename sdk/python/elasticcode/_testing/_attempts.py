@@ -12,6 +12,7 @@ from typing import Any, Callable, TypeVar
 
 from .._durable import _scope
 from .._durable._draft import Draft
+from .._durable._key_conversion import keeping_entries
 from .._durable._transaction import Activation, Rejected, Transaction, check_result
 from .._transport import _encoding, _uploads
 from .._values import _edition
@@ -154,8 +155,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     transaction.commits_answers = not is_readonly(method)
     maps = scheduler.maps[key]
 
-    def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
-        _scope.current.set(transaction)
+    def start(attempt: Attempt, transaction: Transaction, cached: Activation | None = None) -> Any:
         stored = json.loads(state) if state else None
         originals = None if stored is None else read_state(method.cls, stored, _uploads.LocalStore(), _edition.own())
         reloads = scheduler.plan is not None and scheduler.plan.reloads
@@ -169,7 +169,13 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
             value = _signature.call(method.function, [activation.instance, *positional], named, method=True)
-        value = _awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
+        return _awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
+
+    def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
+        _scope.current.set(transaction)
+        value = keeping_entries(transaction, lambda: start(attempt, transaction, cached), lambda second: start(attempt, second))
+        activation = transaction.activation
+        assert activation is not None
         check_result(value)
         _signature.types(method.function, method=True).check_result(value)
         result = encode(value, "result", method.function)

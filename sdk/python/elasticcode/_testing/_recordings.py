@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 from .._durable import _scope
+from .._durable._key_conversion import keeping_entries
 from .._durable._replay import VERSION, Execution, Program
 from .._durable._side_effects import Guard
 from .._durable._transaction import Activation, Transaction, check_result
@@ -224,14 +225,21 @@ class _Replay:
 
     def _run_method(self, cls: type) -> str:
         transaction = Transaction(cls, self._context["actor_id"], self._context.get("subject", ""))
-        state, readonly = self._context.get("state"), isinstance(self._found, Method) and is_readonly(self._found)
+        text, readonly = json.dumps(self._context.get("state")), isinstance(self._found, Method) and is_readonly(self._found)
         transaction.commits_answers = not readonly
         _scope.current.set(transaction)
-        originals = None if state is None else read_state(cls, state, _uploads.LocalStore(), _edition.own())
-        activation = Activation(transaction, encode, store)
-        activation.begin(transaction, state, (), lambda query: read_recorded(self._recording.get("map_reads", []), query))
-        activation.load(state, originals=originals, written=self._written)
-        value = self._call(activation.instance)
+
+        def start(transaction: Transaction) -> Any:
+            state = json.loads(text)
+            originals = None if state is None else read_state(cls, state, _uploads.LocalStore(), _edition.own())
+            activation = Activation(transaction, encode, store)
+            activation.begin(transaction, state, (), lambda query: read_recorded(self._recording.get("map_reads", []), query))
+            activation.load(state, originals=originals, written=self._written)
+            return self._call(activation.instance)
+
+        value = keeping_entries(transaction, lambda: start(transaction), start)
+        activation = transaction.activation
+        assert activation is not None
         check_result(value)
         self._types.check_result(value)
         result = encode(value, "result", self._function).decode()
