@@ -53,7 +53,7 @@ SECTIONS = (
         "elasticcode",
         "_functions._durable.durable _functions._steps.step _results._events.Event _functions._durable.continue_as_new _functions._durable.patched",
     ),
-    ("Inside a function", "elasticcode", "call.task call.this_call call.Call errors.Retry"),
+    ("Inside a function", "elasticcode", "call.task call.this_call _binding.bind_call call.Call errors.Retry"),
     (
         "Errors",
         "elasticcode",

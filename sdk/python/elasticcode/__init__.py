@@ -23,6 +23,7 @@ from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound,
 
 if TYPE_CHECKING:
     from ._background._mux import flush
+    from ._binding import bind_call as bind_call
     from ._calls._schedules import Schedule, Schedules
     from ._calls._transactions import OUTBOX_SQL as OUTBOX_SQL
     from ._decoding import decode
@@ -49,6 +50,7 @@ _LATER = {
     name: module
     for module, names in {
         "_background._mux": "flush",
+        "_binding": "bind_call",
         "_calls._schedules": "Schedule Schedules",
         "_calls._transactions": "OUTBOX_SQL",
         "_decoding": "decode",
@@ -82,6 +84,7 @@ def __getattr__(name: str) -> Any:
 
 __version__ = "0.6.0"
 
+# Add no names, because `import *` would replace a program's own. Export a new name with `import NAME as NAME`.
 __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
     "Refused", "RemoteError", "Request", "Response", "Result", "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "actor", "around_call", "batched", "blob",

@@ -42,6 +42,7 @@ def _runner() -> Any:
 
 # A worker loads its own copy of the package in addition to the installed one. Both copies share these objects.
 scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope", default=None)
+step_parent: ContextVar[str] = getattr(_runner(), "step_parent", None) or ContextVar("step_parent", default="")  # its seed
 marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
 registered_types: dict[type, Any] = getattr(_runner(), "registered", {})
 warned: set[str] = getattr(_runner(), "warned", set())
@@ -132,6 +133,13 @@ def check_request() -> None:
     check = getattr(_runner(), "check_request", None)
     if check is not None:
         check()
+
+
+def check_owner(action: str) -> None:
+    """Warns if the running code may have the context of another call."""
+    check = getattr(sys.modules.get("flow_runner"), "check_owner", None)
+    if check is not None:
+        check(action)
 
 
 def is_pooled() -> bool:

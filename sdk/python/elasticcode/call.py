@@ -16,11 +16,12 @@ from __future__ import annotations
 import functools
 import os
 from contextlib import suppress
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
 from . import _settings, _worker
 from ._durable import _scope
+from ._durable._warnings import warn
 from ._settings_table import TASK
 from ._values import _edition, _time
 from .errors import Refused
@@ -44,6 +45,7 @@ if TYPE_CHECKING:
 
     P = ParamSpec("P")
     R = TypeVar("R")
+    F = TypeVar("F", bound=Callable[..., Any])
     Local = TypeVar("Local", covariant=True)
     Remote = TypeVar("Remote")
 
@@ -102,6 +104,8 @@ _METHODS = {"enqueue": "enqueue", "delay": "enqueue", "aenqueue": "aenqueue", "s
 # would return.
 _local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
 
+# The variables of the call that bind_call() has bound. A worker that runs one call at a time may have started another.
+_bound: ContextVar[dict[str, str] | None] = ContextVar("bound", default=None)
 
 _local_checkpoints: ContextVar[_worker.Appender] = ContextVar("local_checkpoints")
 _local_artifacts: ContextVar[dict[str, Any] | None] = ContextVar("local_artifacts", default=None)
@@ -200,12 +204,29 @@ def _progress_details(message: str, data: Any) -> bytes:
     return details
 
 
+def _variables() -> Mapping[str, str]:
+    return _local.get() or _bound.get() or os.environ
+
+
+def _in_own_call(method: F) -> F:
+    """A decorator for a method of Call that reads the context, which may be that of another call."""
+
+    @functools.wraps(method)
+    def run(self: Call, /, *args: Any, **named: Any) -> Any:
+        return method(self, *args, **named) if self._follows_context() else self._context.copy().run(method, self, *args, **named)
+
+    return cast("F", run)
+
+
 class Call:
-    """The call that this process is running. `this_call()` returns it."""
+    """A running call. `this_call()` returns it. It stays with its call, even in a callback that another call runs."""
+
+    __slots__ = ("_context", "_of_constructor", "__dict__", "__weakref__")  # so that vars() has only plain values
 
     def __init__(self) -> None:
+        self._context, self._of_constructor = copy_context(), getattr(_scope.current.get(), "constructing", False)
         self._known: dict[str, Any] | None = _local.get()
-        variables = self._known or os.environ
+        variables = self._known or _bound.get() or os.environ
         self.id: str = variables.get("FLOW_CALL", "")  # the call's ID
         if not self.id:
             raise Refused("this_call() only works in a function that Flow is running; in a test, use Socket(function)(…) inside `with testing.local(module):`")
@@ -215,11 +236,48 @@ class Call:
         self.traceparent: str = variables.get("TRACEPARENT", "")  # the W3C trace context, or `""` if the call is not traced
         self.step: str = _step_name(self._known)  # in a durable function's step, the step's name; otherwise `""`
 
+    def __getstate__(self) -> dict[str, Any]:
+        return vars(self)
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        self._context, self._of_constructor = copy_context(), False
+
+    def _follows_context(self) -> bool:
+        """Reports whether the current context applies, instead of the one in which this_call() was called."""
+        own, running = self._context.get(_scope.current), _scope.current.get()
+        if own is None:
+            return running is not None and not running.ended and self._is_current()  # a thread of a method has called this_call()
+        return own is running or own.durable or self._is_reused(own)  # a step can use its function's Call
+
+    def _is_reused(self, own: Transaction) -> bool:
+        """Reports whether an actor has kept this object, and uses it in a later method."""
+        running = _scope.current.get()
+        if not own.ended or running is None or running.ended or own.actor is None or (own.actor, own.actor_id) != (running.actor, running.actor_id):
+            return False
+        warn(f"{own.actor.__name__} uses the this_call() of an earlier method, which describes that method's call; call this_call() in each method")
+        return True
+
+    def _is_current(self) -> bool:
+        """Reports whether the worker would attribute output to this call, or to one of its steps."""
+        own = self._context.get(_scope.current)
+        if own is not None and own.durable:
+            if (running := _scope.current.get()) is not None:
+                return running is own
+            _worker.check_owner("uses the this_call() of a durable function")
+            return _worker.step_parent.get() in ("", cast("Execution", own).seed)
+        variables = _local.get() or os.environ
+        return not (current := variables.get("FLOW_CALL")) or current == self.id and variables.get("FLOW_ATTEMPT") == str(self.attempt)
+
+    def _check_current(self) -> None:
+        if not self._is_current():
+            raise Refused(f"call {self.id} cannot store anything, because this code runs in another call; use the this_call() of the running function or step")
+
     @property
     def key(self) -> str:
         """An idempotency key for side effects. It is unique to this call, and the same in every attempt."""
-        running = _scope.current.get()
-        return execution("key").seed if running is not None and running.durable else self.id
+        own = self._context.get(_scope.current)
+        return cast("Execution", own).seed if own is not None and own.durable and getattr(_scope.current.get(), "durable", False) else self.id
 
     # The next properties are fetched from the network once.
 
@@ -275,6 +333,7 @@ class Call:
                 _scope.current.reset(running)
         return self._known
 
+    @_in_own_call
     def progress(self, done: int, total: int = 0, message: str = "", data: Any = None) -> None:
         """Reports the call's progress, which `Result.progress`, `flowcli ls call` and `flowcli workflow show` display.
         Each report replaces the previous one. It takes a few microseconds, so you can call this method in a tight loop.
@@ -285,9 +344,10 @@ class Call:
         if not (done >= 0 and total >= 0):
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")
         details = b"" if message == "" and data is None else _progress_details(message, data)
-        if not getattr(_scope.current.get(), "replaying", False):
+        if not getattr(_scope.current.get(), "replaying", False) and self._is_current():
             _worker.report_progress(int(done), int(total), details)
 
+    @_in_own_call
     def emit(self, value: Any) -> None:
         """Adds an item to the call's stream, as `yield` does in a generator. `Result.items()` reads the items. An item
         can have up to 256 KiB of JSON.
@@ -304,12 +364,14 @@ class Call:
                 raise Refused("upgrade required: this node does not support emit()")
             appender.emit(value)
         elif running.durable:
+            self._check_current()
             execution_with_steps("emit()").emit(value)
         else:
             raise Refused("an @actor method cannot emit items; return them, or make the method @durable")
 
     # Files
 
+    @_in_own_call
     def artifact(self, name: str, value: object) -> None:
         """Stores bytes, a `File`, an array or a table with this call, even if the attempt later fails. The call's page
         in the web UI shows its artifacts, and `Result.artifacts` returns them.
@@ -321,17 +383,21 @@ class Call:
 
         if (running := _scope.current.get()) is not None and running.durable:
             raise Refused("a @durable function cannot store an artifact (an output file); call a @task function that stores it")
+        self._check_current()
         add_artifact(name, value, _local_artifacts.get())
 
+    @_in_own_call
     def temp_dir(self) -> Path:
         """Creates an empty directory for the files that this call returns. It is removed after the result is sent."""
         from ._values._files import temporary_directory  # slow to import
 
+        self._check_current()
         return temporary_directory()
 
     # Checkpoints
 
     @property
+    @_in_own_call
     def stopping(self) -> datetime | None:
         """The time in UTC at which this call will be interrupted because its node is shutting down, or `None`.
 
@@ -342,6 +408,7 @@ class Call:
         micros = 0 if running is not None and running.durable else _worker.shutdown_deadline()
         return _time.from_microseconds(micros) if micros else None
 
+    @_in_own_call
     def checkpoint(self, value: Any) -> None:
         """Stores a value, which a later attempt of this call can read from `last_checkpoint`. It can have up to 256 KiB
         of JSON, and also [files, bytes, arrays and tables](values.md#state-checkpoints-and-items) of any size.
@@ -354,11 +421,13 @@ class Call:
         self._checkpoints().checkpoint(value)
 
     @property
+    @_in_own_call
     def last_checkpoint(self) -> Any:
         """The latest checkpoint of this attempt or an earlier one, or `None`."""
         return None if _scope.current.get() is not None else self._checkpoints().last()
 
     def _checkpoints(self, what: str = "checkpoints are") -> _worker.Appender:
+        self._check_current()
         if _local.get() is not None:
             return _local_checkpoints.get()
         found = _worker.appender()
@@ -371,14 +440,27 @@ class Call:
     @property
     def actor_id(self) -> str:
         """In an actor's method, the actor's ID. Otherwise `""`."""
-        running = _scope.current.get()
-        return "" if running is None else running.actor_id
+        own = self._transaction()
+        return "" if own is None else own.actor_id
 
     @property
     def subject(self) -> str:
         """In an actor's method, the end user whose scoped token called it. Otherwise `""`, also in steps and children."""
-        return getattr(_scope.current.get(), "subject", "")  # older workers have none
+        own = self._transaction()
+        if own is not None and self._is_reused(own) and self._of_constructor:  # a constructor belongs to no one method
+            own = _scope.current.get()
+        return getattr(own, "subject", "")  # older workers have none
 
+    def _transaction(self) -> Transaction | None:
+        return self._context.get(_scope.current) or (_scope.current.get() if self._follows_context() else None)
+
+    def _of_actor(self, what: str) -> Transaction:
+        running = _scope.current.get()
+        if running is None or running.actor is None or running.actor_id != self.actor_id:
+            raise Refused(f"{what} is only available in a method of an @actor")
+        return running
+
+    @_in_own_call
     def remind(self, method: Callable[..., Any] | str, after: float | str | timedelta | None = "", *, every: float | str | timedelta | None = None) -> None:
         """Sets a reminder, which calls one of this actor's methods without arguments after a delay.
 
@@ -386,7 +468,7 @@ class Call:
         the reminder. With `every`, the reminder repeats: each time that its call completes, the next call is due after
         that interval.
         """
-        transaction, name = _of_actor("remind()"), method if isinstance(method, str) else getattr(method, "__name__", repr(method))
+        transaction, name = self._of_actor("remind()"), method if isinstance(method, str) else getattr(method, "__name__", repr(method))
         _check_reminder(transaction.actor, name)
         if every is not None:
             if not (interval := _time.milliseconds(every, "every")):
@@ -399,29 +481,34 @@ class Call:
         else:
             transaction.remind(name, after=_time.milliseconds(after, "after"))
 
+    @_in_own_call
     def notify(self, value: Any) -> None:
         """Sends a value to the clients that `watch` this actor. It is stored when the method commits, exactly once and
         in order. The value cannot contain files or large binary data.
         """
-        transaction = _of_actor("notify()")
+        transaction = self._of_actor("notify()")
         if not hasattr(transaction, "notify"):
             raise Refused("upgrade required: this node does not support notify()")
         transaction.notify(value)
 
+    @_in_own_call
     def delete_state(self) -> None:
         """Deletes this actor's state, maps, notifications and reminders when the method commits. The next call starts with a new instance."""
-        _of_actor("delete_state()").delete_state()
+        self._of_actor("delete_state()").delete_state()
 
     # Durable functions
 
+    @_in_own_call
     def now(self) -> datetime:
         """In a durable function, returns the time of the current turn in UTC. A replay returns the same value."""
         return _time.from_microseconds(execution("now()").loop.now)
 
+    @_in_own_call
     def random(self) -> float:
         """In a durable function, returns a random number from 0 up to 1. A replay returns the same value."""
         return (int.from_bytes(execution("random()").derive(b"random")[:8], "big") >> 11) / (1 << 53)
 
+    @_in_own_call
     def uuid(self) -> UUID:
         """In a durable function, returns a new UUID. A replay returns the same value. The value is predictable, so do
         not use it as a secret.
@@ -431,6 +518,7 @@ class Call:
         return UUID(bytes=execution("uuid()").derive(b"uuid")[:16], version=4)
 
     @property
+    @_in_own_call
     def should_continue(self) -> bool:
         """True if the journal of a durable function is 80% full. The function should then `return continue_as_new(…)`."""
         return execution("should_continue").should_continue
@@ -461,13 +549,6 @@ def _step_name(local: dict[str, Any] | None) -> str:
     return _worker.step_name()
 
 
-def _of_actor(what: str) -> Transaction:
-    running = _scope.current.get()
-    if running is None or running.actor is None:
-        raise Refused(f"{what} is only available in a method of an @actor")
-    return running
-
-
 @functools.lru_cache(maxsize=1024)
 def _check_reminder(cls: Any, name: str) -> None:
     import inspect  # slow to import
@@ -484,4 +565,5 @@ def _check_reminder(cls: Any, name: str) -> None:
 
 def this_call() -> Call:
     """Returns the running call. Raises `Refused` outside a call."""
+    _worker.check_owner("calls this_call()")
     return Call()

@@ -15,12 +15,14 @@ appender: Callable[[], Any]  # returns the running call's appends.Appender, for 
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
 step: ContextVar[str] = ContextVar("step", default="")  # the running step's name, for elasticcode.this_call()
+step_parent: ContextVar[str] = ContextVar("step_parent", default="")  # see elasticcode._worker
 blobs: dict[int, object] = {}  # see elasticcode._values._tags
 registered: dict[type, Any] = {}  # see elasticcode._values._registry
 warned: set[str] = set()  # see elasticcode._values._edition
 checked = False  # the worker runs under `flowcli dev`
 pooled = False  # synchronous calls run in threads, which a cancellation reaches only while they run Python code
 check_request: Callable[[], None] | None = None  # raises if the running call may send no more requests
+check_owner: Callable[[str], None] | None = None  # Ownership.check, if calls share the process
 forked_worker = 0  # the process ID of a worker that was forked from a template
 debugged = False  # the worker runs under `flowcli dev --debug`
 batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files

@@ -17,6 +17,7 @@ CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS = 13, 14, 15, 16, 17
 CALLS = (1, 4)  # the types of call frames
 OVERDUE, ALIVE, OUTPUT = 6, 18, 19  # for pooled workers; the first is from the node
 READ_MAP = MAP_PAGE = 20
+WARNING = 21  # it has the layout of OUTPUT
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100
 SUSPENDED, STALLED, CANCELLED, MISS = 7, 8, 9, 101  # for turns
 NOTHING = (b"",) * 5  # the texts of a done frame after the result and the log

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextvars import copy_context
 
+from .. import _worker
 from .._values._rejection import written
 
 TYPE_CHECKING = False
@@ -24,11 +25,13 @@ class Closure:
         """initial is the context in which the durable function started."""
         self.function = function
         self._variables = [(variable, value) for variable, value in copy_context().items() if initial.get(variable, self) is not value]
+        self._parent = getattr(initial.get(_worker.scope), "seed", "")
 
     def restore(self) -> None:
         """Sets the variables in the current context."""
         for variable, value in self._variables:
             variable.set(value)
+        _worker.step_parent.set(self._parent)
 
     def result(self, value: Any) -> Any:
         """Returns what to record for the value that the function has returned."""

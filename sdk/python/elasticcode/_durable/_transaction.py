@@ -5,6 +5,7 @@ docs/internals/worker-protocol.md specifies their JSON. See _scope for the rules
 
 from __future__ import annotations
 
+from .. import _worker
 from .._values._rejection import Rejected as Rejected
 from .._values._writer import reusable_encoder
 from ._activation import Activation as Activation
@@ -97,6 +98,7 @@ class Transaction:
         self.ended = False  # the method has returned, though tasks that it started may still run
 
     def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
+        _worker.check_owner("submits a call")
         self.check_change()
         request = Request(fields, args, tree)
         self.requests.append(request)
