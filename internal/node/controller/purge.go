@@ -51,6 +51,7 @@ type Purger struct {
 	BackupStatus func(context.Context) *messages.BackupStatus
 	// HoldsOldFiles reports whether files from before a repair remain. Their deletion must wake the model's waiters.
 	HoldsOldFiles func() bool
+	KeptCopies    func() []string // the folders of old data that a purge leaves
 	Log           *slog.Logger
 
 	restUntil time.Time
@@ -118,7 +119,11 @@ func (p *Purger) purgeAndReport(ctx context.Context) error {
 		return nil
 	}
 	p.Log.Info("reporting this server's purge", "event", "purge_reported")
-	return replica.Record(ctx, p.Router, &messages.RecordPurge{Node: string(p.Self.Node), Through: through})
+	kept := p.KeptCopies()
+	for _, path := range kept {
+		p.Log.Warn("a copy of old data may still have erased records; delete it when you no longer need it", "path", path)
+	}
+	return replica.Record(ctx, p.Router, &messages.RecordPurge{Node: string(p.Self.Node), Through: through, KeptCopies: kept})
 }
 
 // purge covers all groups, because messages and moved replicas leave copies outside a call's partition.

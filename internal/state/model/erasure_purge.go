@@ -88,7 +88,25 @@ func (c *change) recordPurge(m *messages.RecordPurge) {
 	key := path(purgedThrough, m.Node)
 	if anyErasure(c, purging) && load(c, messages.Kind_KIND_NODE, m.Node) != nil && m.Through > uint64At(c, key) {
 		c.setUint64(key, m.Through)
+		noteKeptCopies(c, m)
 		c.completePurges()
+	}
+}
+
+// noteKeptCopies adds a server's copies of old data to the receipts that its purge covers.
+func noteKeptCopies(c *change, m *messages.RecordPurge) {
+	if len(m.KeptCopies) == 0 || FeatureLevel(c) < messages.LevelKeptCopies {
+		return
+	}
+	server := load(c, messages.Kind_KIND_NODE, m.Node).Name
+	for _, id := range erasureIDs(c, purging) {
+		if e := loadReceipt(c, id); e.PurgeIndex <= m.Through {
+			for _, folder := range m.KeptCopies {
+				e.KeptCopies = append(e.KeptCopies, server+":"+folder)
+			}
+			e.KeptCopies = slices.Compact(slices.Sorted(slices.Values(e.KeptCopies)))
+			c.saveReceipt(e)
+		}
 	}
 }
 

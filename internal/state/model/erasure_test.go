@@ -72,6 +72,30 @@ func TestAPurgeCoversOnlyEarlierErasuresAndReplicas(t *testing.T) {
 	w.wantReceipt(messages.ErasureState_ERASURE_PURGED)
 }
 
+func TestAReceiptNamesKeptCopies(t *testing.T) {
+	for level, want := range map[uint32][]string{messages.LevelKeptCopies - 1: nil, messages.LevelKeptCopies: {"b:/data/before"}} {
+		w := purgingWorld(t)
+		w.do(&messages.RaiseFeatureLevel{Level: level})
+		for range 2 { // the second purge also covers the earlier erasures
+			w.erase()
+			purge := w.purgeOf("b")
+			purge.KeptCopies = []string{"/data/before"}
+			w.do(purge)
+		}
+		w.do(w.purgeOf("a"))
+		for _, e := range Erasures(w.state, 0, 3) {
+			if e.State != messages.ErasureState_ERASURE_PURGED || !slices.Equal(e.KeptCopies, want) {
+				t.Errorf("at level %d, the receipt is %v, want the copies %q", level, e, want)
+			}
+		}
+		w.erase()
+		w.do(w.purgeOf("b"))
+		if e := w.wantReceipt(messages.ErasureState_ERASURE_PURGING, "a"); len(e.KeptCopies) > 0 {
+			t.Errorf("a later receipt names the deleted copies %q", e.KeptCopies)
+		}
+	}
+}
+
 func TestAReceiptNamesAServerThatWasRemovedUnpurged(t *testing.T) {
 	w := purgingWorld(t)
 	w.do(w.purgeOf("a"))

@@ -107,6 +107,9 @@ func copies(e *messages.Erasure, store string) string {
 	if len(e.Removed) > 0 {
 		places = append(places, "removed servers: "+strings.Join(e.Removed, ", "))
 	}
+	if len(e.KeptCopies) > 0 {
+		places = append(places, "old data: "+strings.Join(e.KeptCopies, ", "))
+	}
 	switch {
 	case e.BackupAbandoned:
 		places = append(places, "backups at "+e.BackupTo+" do not expire")
@@ -133,5 +136,6 @@ func receiptDocument(e *messages.Erasure, store string) document.Object {
 		{Name: "waiting_for", Value: names(e.WaitingFor)}, {Name: "purged", Value: at(e.Purged)}, {Name: "removed", Value: names(e.Removed)},
 		{Name: "backup_to", Value: document.OrNull(e.BackupTo)}, {Name: "backups_until", Value: at(e.BackupsUntil)},
 		{Name: "backup_abandoned", Value: e.BackupAbandoned}, {Name: "sinks", Value: names(e.Sinks)}, {Name: "blob_store", Value: document.OrNull(store)},
+		{Name: "kept_copies", Value: names(e.KeptCopies)},
 	}
 }
