@@ -54,13 +54,13 @@ type Keyring interface {
 
 // Config holds the dependencies of a Rotator.
 type Config struct {
-	Self       messages.NodeID
-	Dir        string          // the data directory
-	SecretPath string          // the file with the current secret
-	Identity   *trust.Identity // nil if the network has no secret
-	Keys       *trust.Keys
-	Now        func() time.Time
-	Logger     *slog.Logger
+	Self        messages.NodeID
+	Dir         string            // the data directory
+	SecretFiles trust.SecretFiles // the files with the current secret
+	Identity    *trust.Identity   // nil if the network has no secret
+	Keys        *trust.Keys
+	Now         func() time.Time
+	Logger      *slog.Logger
 
 	Members func() ([]Member, error)
 	Request func(ctx context.Context, to messages.NodeID, kind peer.Kind, body []byte) ([]byte, error)
@@ -211,7 +211,7 @@ func (r *Rotator) switchTo(next *trust.Authority) error {
 	if err := r.config.Keys.Use(next.Secret()); err != nil {
 		return err
 	}
-	if err := next.Secret().Replace(r.config.SecretPath); err != nil {
+	if err := r.config.SecretFiles.Replace(next.Secret()); err != nil {
 		return err
 	}
 	r.config.Identity.Accept(before)
@@ -268,7 +268,7 @@ func (r *Rotator) Resume() error {
 }
 
 func (r *Rotator) writeAuthority() error {
-	return os.WriteFile(filepath.Join(r.config.Dir, "authority.pem"), r.config.Identity.Authority().PEM(), 0o644)
+	return os.WriteFile(filepath.Join(r.config.Dir, trust.AuthorityFile), r.config.Identity.Authority().PEM(), 0o644)
 }
 
 // Resumed returns the authorities of an interrupted rotation that the node accepts besides its own.

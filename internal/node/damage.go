@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/repair"
 	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/secrets"
 	"github.com/elasticcode/flow/internal/node/shutdown"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -32,7 +33,7 @@ func (n *Node) checkDirectory() (err error) {
 		return err
 	}
 	if n.plan != nil && !n.plan.Applied {
-		if err := n.plan.Apply(dir, n.place.Directory, n.config.SecretPath(dir)); err != nil {
+		if err := n.plan.Apply(dir, n.place.Directory, n.config.SecretFiles(dir)); err != nil {
 			return fmt.Errorf("cannot move the old files aside: %w; the repair continues at the next start", err)
 		}
 		return errRepairing
@@ -65,19 +66,37 @@ func (n *Node) damagedServers(nodes []*messages.Object) []*messages.DamagedServe
 	return n.health.Damaged(nodes, n.knocker.Parked())
 }
 
-// hadAnySecret reports whether this server has used a network secret with other servers.
-func (n *Node) hadAnySecret() bool {
-	_, err := os.Stat(n.dataFile("authority.pem"))
-	return err == nil && len(n.place.Directory.Peers()) > 0
+// usedSecret reports whether this server has had a network secret.
+func (n *Node) usedSecret() bool {
+	_, err := os.Stat(n.dataFile(trust.AuthorityFile))
+	return err == nil
 }
 
-// warnOfChangedSecret names the secret's file if it has changed since the last start. The file has no
+// hadAnySecret reports whether this server has used a network secret with other servers.
+func (n *Node) hadAnySecret() bool { return n.usedSecret() && len(n.place.Directory.Peers()) > 0 }
+
+// noteChangedSecret names the secret's file if it has changed since the last start. The file has no
 // checksum, and an operator may have replaced it on purpose.
-func (n *Node) warnOfChangedSecret(authority *trust.Authority) {
-	if before, err := os.ReadFile(n.dataFile("authority.pem")); err == nil && n.plan == nil && n.hadAnySecret() && !authority.Matches(before) {
-		n.log.Warn("the network secret has changed since the last start; if the other servers reject this one, the file is damaged",
-			"path", n.config.SecretPath(n.place.Path), "remedy", repair.Command(n.place.Path, "INVITE"))
+func (n *Node) noteChangedSecret(secret *trust.Secret) error {
+	files := n.config.SecretFiles(n.place.Path)
+	if shared, err := trust.ReadFile(files.Shared); err == nil && !shared.Equal(secret) {
+		n.log.Warn("the shared network secret differs from this node's, so new nodes without --data cannot join it", "shared", files.Shared, "path", files.Own)
 	}
+	switch {
+	case n.plan != nil || !n.usedSecret() || secret.LastUsedIn(n.place.Path):
+		return nil
+	case n.hadAnySecret():
+		n.log.Warn("the network secret has changed since the last start; if the other servers reject this one, the file is damaged",
+			"path", files.Own, "remedy", repair.Command(n.place.Path, "INVITE"))
+		return nil
+	}
+	n.log.Warn("the network secret has changed since the last start; if you did not change it, the file is damaged", "path", files.Own)
+	return n.keys.Know(secret) // new values must stay readable if the right file is put back
+}
+
+// secretLoss names the lost secret or key of a single node, or returns "".
+func (n *Node) secretLoss(view kv.View) string {
+	return secrets.Loss(view, n.keys, n.place.Path, n.identity == nil && n.usedSecret())
 }
 
 // storedModel reads the model from the state store, which may be behind the log.
@@ -161,6 +180,9 @@ func (n *Node) afterStop(ctx context.Context, err error) error {
 	}
 	dir := n.place.Path
 	if c.Cause != repair.Foreign && len(n.place.Directory.Peers()) == 0 && !repair.Requested(dir) {
+		if c.Cause == repair.LostSecret {
+			return fmt.Errorf("%w. Put the file back from a copy. If there is none, delete it, start the node with a new --network-secret, and set the stored secrets again", err)
+		}
 		return fmt.Errorf("%w. To recover a single node, move %s aside and restore a backup with `flow-node restore`. If the node belongs to a cluster, run `%s`, and start it again",
 			err, dir, repair.Command(dir, "INVITE"))
 	}

@@ -316,7 +316,7 @@ func (n *Node) createServices() {
 	n.openRepair()
 	n.status = &status.Reporter{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Gossip: n.gossip,
 		Peers: n.peers, Router: n.router, BackupStatus: n.continuous.Status, Query: n.query, Removed: n.removed,
-		Stopping: n.stopping, Foreign: n.foreignServers, Damaged: n.damagedServers}
+		Stopping: n.stopping, Foreign: n.foreignServers, Damaged: n.damagedServers, LostSecret: n.secretLoss}
 }
 
 // openWork opens what runs code: sources, workers, actors.

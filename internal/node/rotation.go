@@ -15,7 +15,7 @@ import (
 // newRotator connects secret rotation to this node's keys, peers and gossip.
 func (n *Node) newRotator() *rotation.Rotator {
 	return rotation.New(rotation.Config{
-		Self: n.self.Node, Dir: n.place.Path, SecretPath: n.config.SecretPath(n.place.Path),
+		Self: n.self.Node, Dir: n.place.Path, SecretFiles: n.config.SecretFiles(n.place.Path),
 		Identity: n.identity, Keys: n.keys, Now: n.boundary.Now, Logger: n.log, Members: n.rotationMembers,
 		// The peers and gossip start later.
 		Request: func(ctx context.Context, to messages.NodeID, kind peer.Kind, body []byte) ([]byte, error) {
@@ -61,7 +61,7 @@ func (n *Node) dataFile(file string) string { return filepath.Join(n.place.Path,
 
 // refreshSecret fetches the network's current secret with an invitation. If that fails, the node
 // keeps its secret: the invitation may be an old one that is still in its flags.
-func (n *Node) refreshSecret(invite trust.Invite, kept *trust.Secret, path string) (*trust.Secret, error) {
+func (n *Node) refreshSecret(invite trust.Invite, kept *trust.Secret) (*trust.Secret, error) {
 	secret, err := invite.Join(n.stopping)
 	if err != nil {
 		n.self.Printf("continuing with the stored network secret: %v", err)
@@ -75,5 +75,5 @@ func (n *Node) refreshSecret(invite trust.Invite, kept *trust.Secret, path strin
 		return nil, err
 	}
 	n.self.Printf("the network secret was rotated while this node was down; fetched the new one")
-	return secret, secret.Replace(path)
+	return secret, n.config.SecretFiles(n.place.Path).Replace(secret)
 }

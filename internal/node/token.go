@@ -66,8 +66,8 @@ func AuthorityPEM(data string) ([]byte, error) {
 // secretIn reads the network secret of a data directory.
 func secretIn(data string) (*trust.Secret, error) {
 	secret, err := trust.ReadFile(filepath.Join(data, trust.SecretFile))
-	if errors.Is(err, fs.ErrNotExist) { // nodes started without --data share one secret file
-		secret, err = trust.ReadFile(config.Config{}.SecretPath(filepath.Clean(data)))
+	if errors.Is(err, fs.ErrNotExist) { // a default data directory of an earlier release has no copy
+		secret, err = trust.ReadFile(config.Config{}.SecretFiles(filepath.Clean(data)).Shared)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not contain the file %s: either the path is not a data directory, or the network has no authentication and needs no token", data, trust.SecretFile)

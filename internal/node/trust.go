@@ -38,6 +38,9 @@ func (n *Node) openTrust() error {
 		return err
 	}
 	secret, err := n.findSecret()
+	if _, absent := os.Stat(n.config.SecretPath(n.place.Path)); absent != nil && n.usedSecret() && n.config.Access != model.Open {
+		n.log.Warn("the network secret is missing; put the file back, and restart the node", "event", "secret_missing", "path", n.config.SecretPath(n.place.Path))
+	}
 	if err != nil {
 		return err
 	}
@@ -60,7 +63,9 @@ func (n *Node) openTrust() error {
 	if err != nil {
 		return err
 	}
-	n.warnOfChangedSecret(authority)
+	if err := n.noteChangedSecret(secret); err != nil {
+		return err
+	}
 	names := []string{n.config.Bind, n.config.Advertise}
 	if host, err := os.Hostname(); err == nil {
 		names = append(names, host)
@@ -74,19 +79,19 @@ func (n *Node) openTrust() error {
 // directory, an invitation or another local node. A node that bootstraps a closed network creates
 // it.
 func (n *Node) findSecret() (*trust.Secret, error) {
-	path := n.config.SecretPath(n.place.Path)
+	files := n.config.SecretFiles(n.place.Path)
 	given := func(secret *trust.Secret, err error) (*trust.Secret, error) {
 		if err != nil {
 			return nil, err
 		}
-		kept, err := secret.WriteNew(path)
+		kept, err := files.WriteNew(secret)
 		if err == nil && string(kept.Bytes()) != string(secret.Bytes()) {
-			err = messages.Errorf(messages.Conflict, "start node", n.self.Name(), "this node was given a network secret (the key that all nodes share), but already has a different one in %s", path).
+			err = messages.Errorf(messages.Conflict, "start node", n.self.Name(), "this node was given a network secret (the key that all nodes share), but already has a different one in %s", cmp.Or(files.Shared, files.Own)).
 				WithHint("to switch to the new secret, stop all nodes, remove that file on each, and start them with the new secret")
 		}
 		return kept, err
 	}
-	kept, err := trust.ReadFile(path)
+	kept, err := trust.ReadFile(files.Own)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, cmp.Or(n.lostSecret(err), err)
 	}
@@ -99,12 +104,12 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 			return given(invite.Join(n.stopping))
 		}
 		if !invite.For(kept) {
-			return n.refreshSecret(invite, kept, path)
+			return n.refreshSecret(invite, kept)
 		}
 	}
 	if n.config.Secret != "" {
 		secret, err := trust.ReadFile(n.config.Secret)
-		if err == nil && kept != nil && n.hadSecret(secret) {
+		if err == nil && kept != nil && secret.KnownIn(n.place.Path) {
 			return kept, nil // the flags predate a rotation
 		}
 		return given(secret, err)
@@ -137,12 +142,6 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 			WithHint("start each node with the same --network-secret file")
 	}
 	return given(trust.NewSecret(), nil)
-}
-
-// hadSecret reports whether s is one of the network's former secrets.
-func (n *Node) hadSecret(s *trust.Secret) bool {
-	keys, err := trust.OpenKeys(n.dataFile(trust.KeysFile), nil)
-	return err == nil && keys.Had(s)
 }
 
 // peerNetwork returns the transport for peers, which is encrypted if the network has a secret.

@@ -12,14 +12,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// SecretPath returns the path of the network secret. A user's nodes that start without --data
-// belong to one network and share one file.
-func (c Config) SecretPath(data string) string {
-	if c.Data == "" {
-		return filepath.Join(filepath.Dir(data), trust.SecretFile)
-	}
-	return filepath.Join(data, trust.SecretFile)
-}
+// SecretPath returns the path of a data directory's network secret.
+func (c Config) SecretPath(data string) string { return c.SecretFiles(data).Own }
 
 // SharedSecret returns the secret's path for this user's other nodes, or "" if the network has no
 // secret.
@@ -93,7 +87,7 @@ func (c Config) CreateSecret(data, network, runtime string) error {
 			}
 		}
 	}
-	_, err = secret.WriteNew(c.SecretPath(data))
+	_, err = c.SecretFiles(data).WriteNew(secret)
 	return err
 }
 
@@ -116,7 +110,7 @@ func (c Config) CreateRestoredSecret(data string, who identity.Identity, runtime
 			}
 		}
 	}
-	_, err = secret.WriteNew(c.SecretPath(data))
+	_, err = c.SecretFiles(data).WriteNew(secret)
 	return err
 }
 

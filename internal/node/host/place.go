@@ -58,6 +58,9 @@ func OpenPlace(ctx context.Context, c config.Config) (p *Place, err error) {
 		if c.IsWorker() || p.LostIdentity != nil {
 			return discovery.Entry{Node: string(who.Node), Name: who.Name, API: p.API, PID: os.Getpid()}, nil
 		}
+		if err := c.SyncSecret(p.Path, who.Network); err != nil {
+			return discovery.Entry{}, err
+		}
 		if err := errors.Join(c.CreateSecret(p.Path, who.Network, runtime), c.CreateRestoredSecret(p.Path, who, runtime)); err != nil {
 			return discovery.Entry{}, err
 		}

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -57,7 +58,7 @@ func (p *Plan) OldFiles(dir string) string {
 
 // Apply turns a data directory into that of a new server. The stores must be closed. After an error or a
 // crash, it must be repeated before they are opened.
-func (p *Plan) Apply(dir string, d *identity.Directory, secretPath string) error {
+func (p *Plan) Apply(dir string, d *identity.Directory, secret trust.SecretFiles) error {
 	aside, names := p.OldFiles(dir), ownFiles
 	if p.Foreign {
 		names = append(names[:len(names):len(names)], networkFiles...)
@@ -77,10 +78,10 @@ func (p *Plan) Apply(dir string, d *identity.Directory, secretPath string) error
 			return err
 		}
 	}
-	if err := p.storeSecret(secretPath, aside); err != nil {
+	if err := p.storeSecret(secret, aside); err != nil {
 		return err
 	}
-	if err := errors.Join(syncDir(aside), syncDir(filepath.Dir(secretPath)), syncDir(dir)); err != nil {
+	if err := errors.Join(syncDir(aside), syncDir(filepath.Dir(cmp.Or(secret.Shared, secret.Own))), syncDir(dir)); err != nil {
 		return err
 	}
 	if p.Discard {
@@ -96,8 +97,8 @@ func (p *Plan) Apply(dir string, d *identity.Directory, secretPath string) error
 }
 
 // storeSecret replaces the secret if it differs. The former one is kept with the old files.
-func (p *Plan) storeSecret(path, aside string) error {
-	former, err := trust.ReadFile(path)
+func (p *Plan) storeSecret(files trust.SecretFiles, aside string) error {
+	former, err := trust.ReadFile(files.Own)
 	if err == nil && string(former.Bytes()) == string(p.Secret) {
 		return nil
 	}
@@ -107,13 +108,13 @@ func (p *Plan) storeSecret(path, aside string) error {
 		}
 	}
 	if p.Secret == nil {
-		return trust.Forget(path)
+		return files.Replace(nil)
 	}
 	secret, err := trust.FromBytes(p.Secret)
 	if err != nil {
 		return err
 	}
-	return secret.Replace(path)
+	return files.Replace(secret)
 }
 
 // dataSize returns the bytes that a repair must copy again.

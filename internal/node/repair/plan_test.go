@@ -34,7 +34,7 @@ func TestApplyMovesOnlyWhatBelongsToTheOldServer(t *testing.T) {
 			c.plan.Successor, c.plan.Name, c.plan.Network, c.plan.Secret = "new", "a", "net", secret.Bytes()
 			for range 2 { // a crash can make it repeat
 				plan := c.plan
-				if err := plan.Apply(dir, d, secretPath); err != nil {
+				if err := plan.Apply(dir, d, trust.SecretFiles{Own: secretPath}); err != nil {
 					t.Fatal(err)
 				}
 			}

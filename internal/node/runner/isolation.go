@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"os"
@@ -79,7 +80,8 @@ func spaceFor(c config.Config, p *host.Place, isolation string) *worker.Space {
 // newSpace hides the node's files, its user's logins and the list of local nodes from functions
 // that run as the node's user.
 func newSpace(c config.Config, p *host.Place) *worker.Space {
-	s := &worker.Space{Self: c.Subcommand(worker.ApartCommand), Hide: filepath.Dir(c.SecretPath(p.Path)), Files: c.KeyFiles(), Root: worker.CanBeApart() == nil}
+	secret := c.SecretFiles(p.Path)
+	s := &worker.Space{Self: c.Subcommand(worker.ApartCommand), Hide: filepath.Dir(cmp.Or(secret.Shared, secret.Own)), Files: c.KeyFiles(), Root: worker.CanBeApart() == nil}
 	if path, err := credentials.Path(os.Getenv); err == nil {
 		s.More = append(s.More, filepath.Dir(path))
 	}

@@ -19,7 +19,9 @@ func (rp *Reporter) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	var due []*messages.GroupPlacement
 	info, err := replica.Read(rp.Model, func(v kv.View) *messages.NetworkInfo {
 		due = model.GroupsInUse(v)
-		return ModelInfo(v)
+		info := ModelInfo(v)
+		info.LostSecret = rp.LostSecret(v)
+		return info
 	})
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
@@ -37,6 +38,7 @@ type Reporter struct {
 	Damaged      func(nodes []*messages.Object) []*messages.DamagedServer
 	Query        func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) // reads a local replica
 	Foreign      func() []*messages.ForeignServer
+	LostSecret   func(kv.View) string
 	Removed      func(messages.NodeID) bool
 	Stopping     context.Context
 }

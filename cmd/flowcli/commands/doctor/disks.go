@@ -82,6 +82,10 @@ func largestSockets(usage *messages.BlobUsage, minBytes int64) (sockets, fix str
 
 // examineDamage reports the servers that need a repair.
 func examineDamage(info *messages.NetworkInfo) (findings []Finding) {
+	if info.LostSecret != "" {
+		findings = append(findings, Finding{"network secret", Fail, info.LostSecret,
+			"put the file back and restart the node; if no copy is left, see docs/operations/security.md#a-lost-network-secret"})
+	}
 	for _, d := range info.DamagedServers {
 		f := Finding{"node " + d.Name, Fail, "damaged, but still voting: " + d.Reason, "wait for the automatic repair"}
 		if d.Parked {
