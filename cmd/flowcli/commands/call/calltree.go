@@ -36,7 +36,12 @@ func drawCalls(ctx context.Context, c *cli.CLI, id string, whole bool) error {
 			}
 			continue
 		}
-		lines, _ := root.pruned(drawnLevels).draw()
+		var lines []string
+		if shown := root.pruned(drawnLevels); whole && c.HumanReadable() {
+			lines = shown.outline()
+		} else {
+			lines, _ = shown.draw()
+		}
 		fmt.Fprintln(c.Out, strings.Join(lines, "\n"))
 	}
 	return nil
