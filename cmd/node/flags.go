@@ -79,8 +79,23 @@ Commands:
 You can also set each flag with an environment variable, such as FLOW_LOG_STORE for
 --log-store, or in a file, such as --config /etc/flow/node.yaml.
 
-Flags:
 `
+
+// commonFlags come first in the help.
+var commonFlags = []string{"data", "port", "bind", "join", "expect", "network-secret", "role", "name", "cpus", "config"}
+
+func flagUsages(all *pflag.FlagSet) string {
+	var common, other pflag.FlagSet
+	for _, name := range commonFlags {
+		common.AddFlag(all.Lookup(name))
+	}
+	all.VisitAll(func(f *pflag.Flag) {
+		if common.Lookup(f.Name) == nil {
+			other.AddFlag(f)
+		}
+	})
+	return "Common flags:\n" + common.FlagUsages() + "\nOther flags:\n" + other.FlagUsages()
+}
 
 func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	var o options
@@ -136,7 +151,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.BoolVar(&c.TestClock, "test-clock", false, "let clients move the clock forward; the node refuses peers and existing data")
 	f.StringVar(&c.TestRelay, "test-relay", "", "with --test-clock, the Unix `socket` of a test process that runs Go functions")
 	f.Lookup("test-clock").Hidden, f.Lookup("test-relay").Hidden = true, true
-	f.Usage = func() { fmt.Fprintf(os.Stdout, help+"%[2]s", program(), f.FlagUsages()) }
+	f.Usage = func() { fmt.Fprintf(os.Stdout, help+"%[2]s", program(), flagUsages(f)) }
 	if len(args) > 0 && args[0] == workerCommand {
 		o.worker = new(workerOptions)
 		f, args = o.worker.flags(f), args[1:]
