@@ -77,8 +77,13 @@ func run(names []string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	saved := os.WriteFile(filepath.Join(sh.bin, "logs", names[0]+".tsv"), timesOf(results), 0o644)
-	return errors.Join(report(os.Stdout, results, omitted(stages, plan, names), time.Since(began)), saved)
+	wall, base := time.Since(began), filepath.Join(sh.bin, "logs", names[0])
+	text := details(results, omitted(stages, plan, names), wall)
+	if os.Getenv("CI") != "" { // its files are deleted after the run
+		fmt.Printf("%s", text)
+	}
+	saved := errors.Join(os.WriteFile(base+".tsv", timesOf(results), 0o644), os.WriteFile(base+".txt", text, 0o644))
+	return errors.Join(report(os.Stdout, results, base+".txt", wall), saved)
 }
 
 // setVariables sets the environment variables that all scripts share.

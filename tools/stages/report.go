@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -17,11 +18,23 @@ const (
 	linesShown   = 15 // from the end of a failed job's output
 )
 
-// report prints the times of a run and what it skipped. It returns an error if a job failed.
-func report(out io.Writer, results []result, omitted []stage, wall time.Duration) error {
-	printStages(out, results, wall)
-	printSlowest(out, results)
-	printSkips(out, results, omitted)
+// details returns the times of a run, and what it skipped with the reasons.
+func details(results []result, omitted []stage, wall time.Duration) []byte {
+	var out bytes.Buffer
+	printStages(&out, results, wall)
+	printSlowest(&out, results)
+	printSkips(&out, results, omitted)
+	return out.Bytes()
+}
+
+// report prints a summary that names the file with the details. It returns an error if a job failed.
+func report(out io.Writer, results []result, file string, wall time.Duration) error {
+	var cpu time.Duration
+	skipped := 0
+	for _, r := range results {
+		cpu, skipped = cpu+r.cpu, skipped+len(r.skips)
+	}
+	fmt.Fprintf(out, "\nTime: %.0f s, and %.0f s of CPU time\nSkipped tests: %d\nTimes and the reasons for skips: %s\n", wall.Seconds(), cpu.Seconds(), skipped, file)
 	var failed []string
 	for _, r := range results {
 		if r.err != nil {

@@ -26,7 +26,7 @@ func newShell(t *testing.T) shell {
 func TestAnyFailingCommandFailsTheRun(t *testing.T) {
 	for script, fails := range map[string]bool{"true": false, "false; true": true, "false | cat": true, "echo $UNSET_NAME": true, "kill -9 $$": true} {
 		r := newShell(t).execute(t.Context(), job{stage: stage{name: "a", script: script}})
-		if err := report(io.Discard, []result{r}, nil, 0); (err != nil) != fails {
+		if err := report(io.Discard, []result{r}, "", 0); (err != nil) != fails {
 			t.Errorf("%s: got %v", script, err)
 		}
 	}
@@ -38,12 +38,27 @@ func TestReportEndsWithTheLastLinesOfAFailedJob(t *testing.T) {
 		results = append(results, newShell(t).execute(t.Context(), job{stage: stage{name: "a", script: script}}))
 	}
 	var out strings.Builder
-	if err := report(&out, results, nil, 0); err == nil {
+	if err := report(&out, results, "", 0); err == nil {
 		t.Error("the run passed")
 	}
 	got := out.String()
 	if !strings.Contains(got, "FAIL  a: exit status 1\n  line 86.\n") || !strings.HasSuffix(got, "  line 100.\n\nJobs: 1 passed, 1 failed\n") || strings.Contains(got, "passed job") {
 		t.Errorf("got:\n%s", got)
+	}
+}
+
+func TestTheSummaryOfAPassingRunIsShort(t *testing.T) {
+	var results []result
+	for i := range 30 {
+		name := strconv.Itoa(i)
+		results = append(results, result{job: job{stage: stage{name: name}}, summary: summarize("skipped 'reason " + name + "'")})
+	}
+	var out strings.Builder
+	if err := report(&out, results, "test.txt", 0); err != nil || strings.Count(out.String(), "\n") > 15 || !strings.Contains(out.String(), "Skipped tests: 30\n") {
+		t.Errorf("got %v:\n%s", err, &out)
+	}
+	if text := string(details(results, nil, 0)); strings.Count(text, "reason ") != 30 {
+		t.Errorf("the details lack a reason:\n%s", text)
 	}
 }
 
