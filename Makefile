@@ -22,13 +22,16 @@ STAGES = $(GO) build -C tools -o ../bin/ ./stages && exec bin/stages $(SHORT) -o
 help:
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build: ## build bin/node, bin/flowcli and bin/sim
-	@mkdir -p bin
-	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli ./cmd/sim
+build: programs bin/sim ## build bin/node, bin/flowcli and bin/sim
+
+.PHONY: programs bin/sim
+programs:
+	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
+bin/sim:
+	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/sim
 
 PREFIX ?= $(HOME)/.local
-install: ## install flow-node and flowcli into PREFIX/bin, with the aliases flow, pyfi and (if unused) node
-	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
+install: programs ## install flow-node and flowcli into PREFIX/bin, with the aliases flow, pyfi and (if unused) node
 	umask 022 && mkdir -p $(PREFIX)/bin
 	install bin/node $(PREFIX)/bin/flow-node
 	install bin/flowcli $(PREFIX)/bin/flowcli
@@ -39,12 +42,13 @@ install: ## install flow-node and flowcli into PREFIX/bin, with the aliases flow
 	ln -sf flowcli $(PREFIX)/bin/flow
 	ln -sf flowcli $(PREFIX)/bin/pyfi
 
-demo: build ## run calls on three nodes and kill one halfway through
+demo: programs ## run calls on three nodes and kill one halfway through
 	$(GO) run ./sim/chaos/demo
 
 test: ## run the unit tests, and one journey through each main feature
 check: ## run the rest of CI: drills, browsers, outside servers, linters and the simulator
 long: ## run test and check with every size, seed and drill; use it before a release
+sim: ## replay the saved runs of the deterministic simulator
 
 # `make test check` is one run, so no CPU is idle while the last jobs of a suite finish.
 SUITES = test check long test-root sim
@@ -79,7 +83,7 @@ docs: python-env ## build the manual as a website in bin/site; fails on a broken
 	NO_MKDOCS_2_WARNING=1 bin/env/python/bin/python -B -m mkdocs build -f tools/site/mkdocs.yml
 	@echo 'To read it, run: python3 -m http.server -b 127.0.0.1 -d bin/site'
 
-bench: build ## measure throughput and latency, with the disk's own rate for comparison
+bench: programs ## measure throughput and latency, with the disk's own rate for comparison
 	$(GO) run ./cmd/bench
 
 wheel: ## build the Python wheels into bin/ for `pip install` (needs only python3)
@@ -116,12 +120,10 @@ bin/node.wasm bin/plants.wasm:
 sim-mutations: bin/plants.wasm
 	$(GO) run -tags plant,grpcnotrace ./sim/mutations
 
-# Run the binaries under random faults for CHAOS_TIME (10m); set CHAOS_SEED to repeat a run.
-chaos: build
+chaos: programs ## run nodes under random faults for CHAOS_TIME (10m); CHAOS_SEED repeats a run
 	CHAOS_TIME=$${CHAOS_TIME:-10m} $(GO) test -count=1 -timeout 2h -tags e2e,grpcnotrace -v -run '^TestChaos' ./sim/chaos/
 
-# Kill, suspend and partition nodes and print the recovery times; ONLY=two runs one drill.
-failover: build
+failover: programs ## kill, suspend and partition nodes, and print the recovery times; ONLY=two runs one drill
 	$(GO) run ./sim/chaos/failover $(if $(ONLY),--only $(ONLY))
 
 # Run each fuzz target for FUZZTIME (10s).

@@ -16,7 +16,7 @@ const newVenv = `
 // setup lists the stages that build or install what other stages need. Heavy jobs start in this order.
 var setup = []stage{
 	// The tests start hundreds of programs that import the Python package but do not cache its bytecode.
-	{name: "binaries", heavy: true, script: `make -s build; python3 -m compileall -q sdk/python/elasticcode`},
+	{name: "binaries", heavy: true, script: `make -s programs; python3 -m compileall -q sdk/python/elasticcode`},
 	{name: "e2e-build", heavy: true, after: []string{"binaries"},
 		script: `GOGC=400 ` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/chaos ./sim/features`},
 
@@ -52,7 +52,7 @@ var setup = []stage{
 	{name: "released-build", after: []string{"release-env", "basic-env", "python-env", "npm"},
 		script: `go build -C tools -o ../bin/ ./released; bash tools/released/trees.sh`},
 
-	{name: "wasm", heavy: true, script: `nice -n 5 make -s bin/node.wasm`},
+	{name: "wasm", heavy: true, script: `nice -n 5 make -s bin/sim bin/node.wasm`},
 	{name: "race-build", heavy: true, programs: []string{"gcc|clang"},
 		script: raceFlags + `GOGC=400 nice -n 5 go list -test -deps -export ` + raced + ` >/dev/null`},
 }
