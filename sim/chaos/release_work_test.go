@@ -29,6 +29,7 @@ type releasedWork struct {
 	TypedStep       string // waits for the event count after a step that returned a Decimal; empty if the data lacks the module third
 	ExternalCall    string // image.refund(), which waits for the event amount after two steps; empty if the data has no external processor
 	PausedCall      string // image.ping(), whose socket is paused
+	PatchedCall     string // found.renew(), which has recorded a patch; empty if the data lacks the module found
 }
 
 // continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
@@ -62,9 +63,20 @@ func (l *lab) continuesWork(file string) {
 	if work.TypedStep != "" {
 		l.wantMapAndTypedStep(work.TypedStep)
 	}
+	if work.PatchedCall != "" {
+		l.wantIndexesAndPatch(work.PatchedCall)
+	}
 	if work.ExternalCall != "" {
 		l.wantExternalWorkToContinue(work, filepath.Join(filepath.Dir(file), "image"))
 	}
+}
+
+func (l *lab) wantIndexesAndPatch(id string) {
+	l.wantText("the indexed actors", strings.TrimSpace(l.cli("ls", "actors", "found.Member", "--where", "status=open", "-o", "name")), "ada")
+	duplicate := l.run("found.Member.register", `["bob", "ada@example.org"]`, "failed")
+	l.wantText("the error for a duplicate", duplicate.GetError().GetType(), "not_unique")
+	l.cli("workflow", "answer", id, "years", "2")
+	l.wantText("the patched call's result", l.ended(id, "finished").GetResult(), "12")
 }
 
 func (l *lab) wantMapAndTypedStep(id string) {

@@ -33,6 +33,7 @@ var workFiles = map[string]string{
 	"a032240c": releases + "/a032240c/work.json",
 	"70460e4d": releases + "/70460e4d/work.json",
 	"d602559f": releases + "/d602559f/work.json",
+	"eed681c8": releases + "/eed681c8/work.json",
 }
 
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.
