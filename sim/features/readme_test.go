@@ -3,6 +3,7 @@
 package features
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -23,8 +24,14 @@ func TestReadmeAndThenTutorialWorkAsShown(t *testing.T) {
 	shell.check("rm ~/bin/flow-node ~/bin/flowcli; unset PYTHONPATH PREFIX MAKEFLAGS; PATH=~/.local/bin:$PATH", "")
 	shell.check("make -C ~/flow GO=true install", "") // the programs are already built
 	shell.check("test -x ~/.local/bin/flow-node && test -x ~/.local/bin/flowcli", "")
-	shell.followPage("README.md")
-	shell.check("deactivate; kill $! && wait $!", "") // Ctrl-C for flowcli dev
+	readme, err := os.ReadFile("../../README.md")
+	chaos.Succeeds(t, err)
+	develop, cluster, _ := bytes.Cut(readme, []byte("Press Ctrl-C"))
+	shell.followText(develop)
+	shell.check("kill $! && wait $!", "")
+	shell.check("mktemp() { command mktemp -p ~ \"$@\"; }", "") // the test removes only that directory
+	shell.followText(cluster)
+	shell.api = ""
 	shell.followPage("docs/start.md")
 	shell.followPage("docs/rolling-deploy.md")
 	for _, alias := range []string{"flow", "pyfi"} {
@@ -64,13 +71,15 @@ func TestOpenNetworkWorksAsShown(t *testing.T) {
 // TestEveryCommandOfReadmeAndTutorialIsRun fails on a new command in an sh block, which followPage skips.
 func TestEveryCommandOfReadmeAndTutorialIsRun(t *testing.T) {
 	covered := []string{
-		"make install", // by TestReadmeAndThenTutorialWorkAsShown
-		"make demo",    // by the test in sim/chaos/demo
-		"make test",    // by CI
+		"make install",               // by TestReadmeAndThenTutorialWorkAsShown
+		"make demo",                  // by the test in sim/chaos/demo
+		"make test",                  // by CI
+		"make failover",              // by the test in sim/chaos/failover
+		"make bin/sim bin/node.wasm", // by the stage wasm
 	}
 	for _, page := range []string{"README.md", "docs/start.md", "docs/rolling-deploy.md"} {
 		for _, command := range shCommands(t, page) {
-			if !slices.Contains(covered, command) {
+			if !slices.Contains(covered, command) && !strings.HasPrefix(command, "bin/sim run ") { // see TestTheReadmesSeedPasses
 				t.Errorf("%s: no test runs %q; move it to a console block", page, command)
 			}
 		}

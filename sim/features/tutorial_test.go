@@ -55,9 +55,13 @@ func TestWebhooksGuideWorksAsShown(t *testing.T) {
 }
 
 func (s *pageShell) followPage(page string) {
-	t := s.t
 	text, err := os.ReadFile("../../" + page)
-	chaos.Succeeds(t, err)
+	chaos.Succeeds(s.t, err)
+	s.followText(text)
+}
+
+func (s *pageShell) followText(text []byte) {
+	t := s.t
 	s.check(`flowcli() { command flowcli -o table "$@"; }`, "") // as on the reader's terminal
 	if _, err := exec.LookPath("node"); err != nil {
 		if before, _, found := bytes.Cut(text, []byte("\n## Node.js\n")); found {

@@ -93,20 +93,18 @@ func TestTheEditionIsTheNewest(t *testing.T) {
 	}
 }
 
-func TestTheReadmeQuotesTheTemplates(t *testing.T) {
+func TestTheReadmeQuotesTheTemplate(t *testing.T) {
 	readme, err := os.ReadFile("../../../../README.md")
 	check(t, err)
-	for name, file := range map[string]string{python: "cafe.py", golang: "cmd/cafe/main.go"} {
-		rendered, err := language{name: name}.render("cafe")
-		check(t, err)
-		blocks := regexp.MustCompile("(?s)```"+name+"\n((?:@actor|@durable|const).*?)```").FindAllStringSubmatch(string(readme), -1)
-		if len(blocks) == 0 {
-			t.Errorf("the README shows no %s", name)
-		}
-		for _, block := range blocks {
-			if !strings.Contains(string(rendered[file]), block[1]) {
-				t.Errorf("%s does not contain:\n%s", file, block[1])
-			}
+	rendered, err := language{name: python}.render("cafe")
+	check(t, err)
+	blocks := regexp.MustCompile("(?s)```python\n((?:@actor|@durable).*?)```").FindAllStringSubmatch(string(readme), -1)
+	if len(blocks) != 2 {
+		t.Errorf("the README has %d blocks, want an actor and a durable function", len(blocks))
+	}
+	for _, block := range blocks {
+		if !strings.Contains(string(rendered["cafe.py"]), block[1]) {
+			t.Errorf("cafe.py does not contain:\n%s", block[1])
 		}
 	}
 }
