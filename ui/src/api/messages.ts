@@ -687,6 +687,7 @@ export interface Erasure {
   baseAt?: string;
   backupAbandoned?: boolean;
   removed?: string[];
+  keptCopies?: string[];
   backupsUntil?: string;
   purgeIndex?: string;
 }
@@ -1738,6 +1739,7 @@ export interface NetworkInfo {
   seenBy?: string;
   unreachable?: string[];
   stalledDisks?: string[];
+  lostSecret?: string;
   age?: string;
   featureLevel?: number;
   paused?: boolean;
@@ -1749,6 +1751,7 @@ export interface NetworkInfo {
   buildProblems?: BuildProblem[];
   foreignServers?: ForeignServer[];
   damagedServers?: DamagedServer[];
+  forming?: string;
 }
 
 export interface GroupInfo {
@@ -1767,6 +1770,7 @@ export interface GroupInfo {
   diskHold?: boolean;
   logAhead?: string;
   jumpedAt?: string;
+  mismatched?: string[];
 }
 
 export interface BackupStatus {
