@@ -71,6 +71,10 @@ func (c Config) withDefaults() Config {
 type Parts struct {
 	KV   KV   // state of all groups; the store closes it
 	Logs Logs // opens a group's log
+	// List records the replicas. If it is nil, all are unlisted.
+	List ReplicaList
+	// Suspect receives damage that did not stop its replica. It must not block, and can be nil.
+	Suspect func(path string, err error)
 	// Pulse connects to other nodes for the heartbeats of all groups; nil: there are
 	// none. The store closes it.
 	Pulse raft.StreamLayer

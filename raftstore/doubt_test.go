@@ -75,6 +75,7 @@ func TestDamagedTailLosesNoAcknowledgedEntry(t *testing.T) {
 			net.isolate(a.id, true)
 			damaged.crash(0)
 			a.crash(0)
+			os.Remove(damaged.path("end")) // a power loss leaves it behind the log
 			flipBit(t, damaged.path(c.file), c.find)
 			damaged.start(false)
 			behind.start(false)

@@ -44,6 +44,13 @@ func (g *Group) BeginsRounds() bool { return g.join() != nil }
 // ForgetCache makes the next reads come from the disk.
 func (g *Group) ForgetCache() { g.guard.cache.drop(0, 1<<62) }
 
+// RestartRaft restarts raft as the watchdog does. The function reports whether that has completed.
+func (g *Group) RestartRaft() (done func() bool) {
+	before := g.raft.Load()
+	g.restart()
+	return func() bool { return g.raft.Load() != before }
+}
+
 // RaiseMark brings the high-water mark up to the log's end now.
 func (g *Group) RaiseMark() error { return g.guard.mark.raise() }
 
@@ -135,3 +142,6 @@ func ReadReplica(logs Logs, dir string) (text string, err error) {
 	}
 	return text, err
 }
+
+// DeleteLastEntry truncates the log, as a follower does after a conflict.
+func (g *Group) DeleteLastEntry() error { return g.guard.DeleteRange(g.LastIndex(), g.LastIndex()) }

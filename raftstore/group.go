@@ -86,6 +86,7 @@ type Group struct {
 	suspended atomic.Bool
 
 	anew     chan struct{} // raft must be started anew
+	damaged  chan struct{} // a read has found a damaged entry that the state contains
 	closing  chan context.Context
 	halted   chan struct{} // raft has ended for good
 	ended    chan struct{} // and so has all else
@@ -303,6 +304,17 @@ func (g *Group) startAnew() error {
 		return err
 	}
 	g.applier.advance(at)
+	if err = g.reconcileAndStart(); !errors.Is(err, ErrCorrupt) || g.Err() != nil {
+		return err
+	}
+	// Raft reads all entries after the snapshot, and an applied one may be damaged.
+	if err := g.SnapshotState(); err != nil {
+		return err
+	}
+	return g.reconcileAndStart()
+}
+
+func (g *Group) reconcileAndStart() error {
 	if err := g.guard.reconcile(*g.snapshots.marker.Load()); err != nil {
 		return err
 	}

@@ -30,11 +30,15 @@ type guard struct {
 	stable *votes
 	cache  *groupCache
 	mark   *highWater
+	end    syncedEnd
 	sizes  *sizes
 	took   appendTime
 	fail   func(error)            // called once, must not block
 	write  func(logs []*raft.Log) // told what is written to the log now, and nil behind it; nil: nobody cares
 	news   func()                 // told that the log has grown; nil: nobody cares
+
+	applied func() uint64 // returns the last applied index; nil until the replica runs
+	damaged func(error)   // receives damage before that index; must not block
 
 	appends, sets writes                     // to the log, and to the stable store
 	truncation    atomic.Pointer[truncation] // of the snapshot that is being taken; can be nil
@@ -64,7 +68,10 @@ func openGuard(log LogStore, stable StableStore, cache *groupCache, fail func(er
 func (g *guard) start() error {
 	last, err := g.LastIndex()
 	g.mark.start(last)
-	return err
+	if err != nil {
+		return err
+	}
+	return g.end.raise(last) // opening the log has synced it
 }
 
 // reconcile compares the log with the snapshot that is installed, and with the
@@ -81,8 +88,8 @@ func (g *guard) reconcile(m marker) error {
 	if last == 0 {
 		return nil
 	}
-	if first > m.index+1 {
-		return fmt.Errorf("corrupt data: Raft log entries are missing: the log starts at entry %d, but the snapshot ends at entry %d: %w", first, m.index, ErrLostState)
+	if err := checkStart(first, m); err != nil {
+		return err
 	}
 	keep := last >= m.index
 	if keep && first <= m.index {
@@ -133,23 +140,46 @@ func (g *guard) breaks(err error) error {
 	return *g.broken.Load()
 }
 
-// do runs an operation of a store that has not failed and is not closed. A
-// panic is an error like any other: bbolt reports damage that way.
-func (g *guard) do(op string, f func() error) (err error) {
+// do runs an operation of a store that has not failed and is not closed.
+func (g *guard) do(op string, f func() error) error {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
+	if err := g.usable(); err != nil {
+		return err
+	}
+	err := catchDamage(f)
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !isNotFound(err) {
+		err = g.breaks(fmt.Errorf("%s: %w", op, err))
+	}
+	return err
+}
+
+// exclusively runs f while all reads and writes wait. Its error does not stop the replica.
+func (g *guard) exclusively(f func() error) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if err := g.usable(); err != nil {
+		return err
+	}
+	return f()
+}
+
+// usable returns an error if the stores are closed or have failed. The caller holds g.mu.
+func (g *guard) usable() error {
 	if g.closed {
 		return errClosed
 	}
 	if broken := g.broken.Load(); broken != nil {
 		return *broken
 	}
+	return nil
+}
+
+// catchDamage turns a panic into ErrCorrupt, because bbolt reports damage that way.
+func catchDamage(f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v: %w", p, ErrCorrupt)
-		}
-		if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !isNotFound(err) {
-			err = g.breaks(fmt.Errorf("%s: %w", op, err))
 		}
 	}()
 	// A file shorter than its pages say is a fault in mapped memory.
@@ -171,6 +201,10 @@ func (g *guard) LastIndex() (index uint64, err error) {
 func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	err := g.read(index, l)
 	if err != nil && inLoop() {
+		if errors.Is(err, raft.ErrLogNotFound) && g.beforeApplied(index) {
+			*l = raft.Log{Index: index, Type: raft.LogNoop} // after a restart, raft passes applied entries again
+			return nil
+		}
 		_ = g.breaks(fmt.Errorf("cannot read log entry %d to apply it: %w", index, err))
 		runtime.Goexit()
 	}
@@ -182,12 +216,21 @@ func (g *guard) read(index uint64, l *raft.Log) error {
 	if g.broken.Load() == nil && (g.cache.get(index, l) || g.onItsWay(index, l)) {
 		return nil
 	}
-	return g.do("read log", func() error {
-		if err := g.log.GetLog(index, l); err != nil {
-			return err
-		}
-		return unseal(index, l)
-	})
+	if g.beforeApplied(index) {
+		return g.readApplied(index, l)
+	}
+	return g.do("read log", func() error { return g.readStored(index, l) })
+}
+
+func (g *guard) beforeApplied(index uint64) bool {
+	return g.applied != nil && index < g.applied() && !plant.On(plant.OldDamageStops)
+}
+
+func (g *guard) readStored(index uint64, l *raft.Log) error {
+	if err := g.log.GetLog(index, l); err != nil {
+		return err
+	}
+	return unseal(index, l)
 }
 
 // written gives the entries that are being written to the log now.
@@ -227,7 +270,12 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 		g.tell()
 	}
 	began := time.Now()
-	store := func() error { return g.log.StoreLogs(sealed) }
+	store := func() error {
+		if err := g.log.StoreLogs(sealed); err != nil {
+			return err
+		}
+		return g.end.raise(logs[len(logs)-1].Index)
+	}
 	if err := g.do("append to log", func() error { return g.appends.do(store) }); err != nil {
 		return err
 	}
@@ -294,6 +342,9 @@ func (g *guard) cut(from, to uint64) error {
 	if from > first {
 		end = max(end, from-1)
 	}
+	if err := g.do("record the end of the log", func() error { return g.end.lower(end) }); err != nil {
+		return err
+	}
 	if err := g.mark.cut(end, remove); err != nil {
 		return g.breaks(err)
 	}
@@ -337,5 +388,5 @@ func (g *guard) close() error {
 		return nil
 	}
 	g.closed = true
-	return errors.Join(err, g.log.Close(), g.stable.store.Close())
+	return errors.Join(err, g.end.close(), g.log.Close(), g.stable.store.Close())
 }

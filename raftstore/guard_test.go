@@ -69,22 +69,6 @@ func TestDamagedEntryIsFoundAtTheStart(t *testing.T) {
 	})
 }
 
-func TestDamagedEntryStopsTheReplicaThatReadsIt(t *testing.T) {
-	eachKind(t, func(t *testing.T, logs raftstore.Logs) {
-		a := alone(t, func(n *node) { n.parts.Logs = logs })
-		a.must("put k recognizable")
-		flip(t, a, "recognizable")
-		a.group.ForgetCache()
-		b := newNode(t, a.net, "b")
-		b.start(false)
-		a.group.AddNonvoter(patience(t), "b", 1) // who must be sent the entry
-		eventually(t, "a has failed", func() bool { return errors.Is(a.group.Err(), raftstore.ErrCorrupt) })
-		if got := b.get("k"); got != "" {
-			t.Errorf("b was given %s", got)
-		}
-	})
-}
-
 // losesItsEnd gives a node that leads, and what puts an older log back, and an
 // older state with it, so that nothing but the high-water mark knows.
 func losesItsEnd(t *testing.T) (a *node, lose func()) {
@@ -103,6 +87,7 @@ func losesItsEnd(t *testing.T) (a *node, lose func()) {
 		if err := os.WriteFile(a.path("log.db"), old, 0o600); err != nil {
 			t.Fatal(err)
 		}
+		os.Remove(a.path("end"))
 		a.kv = oldState.Crash(0)
 	}
 }

@@ -17,6 +17,7 @@ import (
 //
 //	groups/<group>-<incarnation>/          a replica's log
 //	groups/<group>-<incarnation>/kind      written when the log has been made: its format
+//	groups/<group>-<incarnation>/end       the last index that the log has synced
 //	groups/<group>-<incarnation>/doubt     exists while the replica is in doubt
 //	groups/<group>-<incarnation>.removed/  a replica being removed: the tombstone
 //
@@ -38,10 +39,10 @@ func (s *Store) groupsDir() string { return filepath.Join(s.config.Dir, "groups"
 func (r Replica) name() string { return fmt.Sprintf("%d-%d", r.ID, r.Incarnation) }
 
 // Groups are the replicas that the disk holds, open or not.
-func (s *Store) Groups() ([]Replica, error) { return s.list("") }
+func (s *Store) Groups() ([]Replica, error) { return listReplicas(s.groupsDir(), "") }
 
-func (s *Store) list(suffix string) ([]Replica, error) {
-	entries, err := os.ReadDir(s.groupsDir())
+func listReplicas(dir, suffix string) ([]Replica, error) {
+	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -55,10 +56,12 @@ func (s *Store) list(suffix string) ([]Replica, error) {
 			out = append(out, r)
 		}
 	}
-	slices.SortFunc(out, func(a, b Replica) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation))
-	})
+	slices.SortFunc(out, Replica.compare)
 	return out, nil
+}
+
+func (r Replica) compare(other Replica) int {
+	return cmp.Or(cmp.Compare(r.ID, other.ID), cmp.Compare(r.Incarnation, other.Incarnation))
 }
 
 // RemoveGroup ends a replica and erases it. The group must have dropped it from
@@ -74,6 +77,9 @@ func (s *Store) RemoveGroup(ctx context.Context, id messages.GroupID, incarnatio
 	defer s.changing.Unlock()
 	r := Replica{id, incarnation}
 	dir := filepath.Join(s.groupsDir(), r.name())
+	if err := s.removeFromList(r); err != nil {
+		return fmt.Errorf("cannot remove replica %s: %w", r.name(), err)
+	}
 	if err := os.Rename(dir, dir+removed); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("cannot remove replica %s: %w", r.name(), err)
 	}
@@ -84,7 +90,7 @@ func (s *Store) RemoveGroup(ctx context.Context, id messages.GroupID, incarnatio
 }
 
 func (s *Store) finishRemovals() error {
-	half, err := s.list(removed)
+	half, err := listReplicas(s.groupsDir(), removed)
 	if err != nil {
 		return err
 	}
@@ -134,22 +140,37 @@ func (s *Store) erase(id messages.GroupID) error {
 // prepareDir makes a replica's directory. made says that its log was completely
 // made before.
 func (s *Store) prepareDir(r Replica) (dir string, made bool, err error) {
-	dir = filepath.Join(s.groupsDir(), r.name())
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", false, err
+	d := s.disk()
+	dir = d.path(r)
+	if made, err = d.created(r); err != nil || made {
+		return dir, made, err
 	}
+	if earlier, ok := d.Listed[r.ID]; ok { // its state is about to be erased
+		if err := s.removeFromList(Replica{r.ID, earlier}); err != nil {
+			return "", false, err
+		}
+	}
+	return dir, false, os.MkdirAll(dir, 0o755)
+}
+
+// hasKind reports whether finishDir has completed. It returns an error if the log has another format.
+func hasKind(dir, want string) (bool, error) {
 	kind, err := os.ReadFile(filepath.Join(dir, "kind"))
 	if errors.Is(err, os.ErrNotExist) {
-		return dir, false, nil
+		return false, nil
 	}
-	if got := strings.TrimSpace(string(kind)); err == nil && got != s.parts.Logs.Kind() {
+	if got := strings.TrimSpace(string(kind)); err == nil && got != want {
 		if !slices.Contains(logKinds, got) {
-			return dir, true, fmt.Errorf("%s names no known log format: %w", filepath.Join(dir, "kind"), ErrCorrupt)
+			return true, fmt.Errorf("%s names no known log format: %w", filepath.Join(dir, "kind"), ErrCorrupt)
 		}
-		err = messages.Errorf(messages.Conflict, "open log", dir, "the node's Raft log is stored in format %q, but --log-store is %q", got, s.parts.Logs.Kind()).
+		err = messages.Errorf(messages.Conflict, "open log", dir, "the node's Raft log is stored in format %q, but --log-store is %q", got, want).
 			WithHint("start the node with the --log-store that it was created with")
 	}
-	return dir, true, err
+	return true, err
+}
+
+func errNoKind(dir string, at record) error {
+	return fmt.Errorf("%s is missing, although the replica has applied entry %d: %w", filepath.Join(dir, "kind"), at.applied, ErrCorrupt)
 }
 
 // finishDir records that a replica's log has been made.

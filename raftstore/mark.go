@@ -59,10 +59,7 @@ func openMark(stable values) (*highWater, error) {
 func (h *highWater) check(end uint64) error {
 	h.mu.Lock() // raft may start anew while the mark is raised
 	defer h.mu.Unlock()
-	if end < h.value {
-		return fmt.Errorf("log entries are missing: the log ends at entry %d, but previously reached entry %d: %w", end, h.value, ErrLostState)
-	}
-	return nil
+	return checkReached(end, h.value)
 }
 
 // start begins to raise the mark behind the log, whose end is on disk.

@@ -25,6 +25,11 @@ const markerFormat = 1
 
 var markerKey = []byte("flow.marker")
 
+// marker returns the marker of a snapshot whose state is flushed to a store.
+func (h head) marker(store []byte) marker {
+	return marker{store: store, index: h.applied, term: h.term, applied: h.applied, configIndex: h.configIndex, config: h.config}
+}
+
 func (m marker) encode() []byte {
 	b := append([]byte{markerFormat}, m.store...)
 	for _, n := range []uint64{m.index, m.term, m.applied, m.configIndex} {

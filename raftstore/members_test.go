@@ -53,7 +53,7 @@ func TestWipedMemberReturnsUnderANewIncarnation(t *testing.T) {
 		a.must("add x 1")
 	}
 	c.stop()
-	c.dir, c.kv = t.TempDir(), raftstore.NewMemory()
+	c.dir, c.kv, c.parts.List = t.TempDir(), raftstore.NewMemory(), new(replicaList)
 	c.config.Dir, c.incarnation = c.dir, 2
 	c.start(false)
 	if err := a.group.AddNonvoter(patience(t), "c", 2); err == nil {

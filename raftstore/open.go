@@ -3,8 +3,6 @@ package raftstore
 import (
 	"context"
 	"errors"
-	"fmt"
-	"path/filepath"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -27,7 +25,10 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	if err := g.openState(c.Machine); err != nil {
 		return nil, errors.Join(err, g.closeStores())
 	}
-	var err error
+	err := s.addToList(g.replica())
+	if err != nil {
+		return nil, errors.Join(err, g.closeStores())
+	}
 	if g.peers.doubt, err = g.openDoubt(c.Restored); err != nil {
 		return nil, errors.Join(err, g.closeStores())
 	}
@@ -45,6 +46,8 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	if c.Opened != nil {
 		c.Opened(max(g.stored(), g.guard.snapshot.Load()))
 	}
+	g.damaged = make(chan struct{}, 1)
+	g.guard.applied, g.guard.damaged = g.Applied, g.noteDamage
 	g.events = observe(c.Observer)
 	g.applier.events, g.applier.changed = g.events, c.Changed
 	g.applier.news, g.guard.news, g.peers.writing = g.peers.tell, g.peers.tell, g.guard.written
@@ -61,9 +64,11 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	return g, nil
 }
 
+func (g *Group) replica() Replica { return Replica{g.id, g.incarnation} }
+
 // openStores opens the log and the stable store behind their guard.
 func (g *Group) openStores() error {
-	dir, made, err := g.store.prepareDir(Replica{g.id, g.incarnation})
+	dir, made, err := g.store.prepareDir(g.replica())
 	if err != nil {
 		return err
 	}
@@ -73,7 +78,7 @@ func (g *Group) openStores() error {
 		case err != nil && !errors.Is(err, messages.Conflict):
 			return err
 		case at.applied > 0 && !g.logless:
-			return fmt.Errorf("%s is missing, although the replica has applied entry %d: %w", filepath.Join(dir, "kind"), at.applied, ErrCorrupt)
+			return errNoKind(dir, at)
 		}
 		// A state without a log is what an earlier replica left.
 		if err := g.store.erase(g.id); err != nil {
@@ -87,10 +92,14 @@ func (g *Group) openStores() error {
 	if g.guard, err = openGuard(log, stable, g.store.cache.group(), g.fail); err != nil {
 		return errors.Join(err, log.Close(), stable.Close())
 	}
+	finish := g.store.finishDir
 	if made {
-		return nil
+		finish = syncDir // the last process may have been killed between a rename and its sync
 	}
-	if err := g.store.finishDir(dir); err != nil {
+	if err = g.guard.end.open(dir, g.store.disk().lists(g.replica())); err == nil {
+		err = finish(dir)
+	}
+	if err != nil {
 		return errors.Join(err, g.guard.close())
 	}
 	return nil
@@ -131,8 +140,15 @@ func (g *Group) openState(m Machine) error {
 	if err != nil {
 		return err
 	}
-	if at.applied > max(last, mark.index) && !g.logless {
-		return fmt.Errorf("corrupt data: log entries are missing: this node has applied entry %d, but its Raft log ends at entry %d: %w", at.applied, max(last, mark.index), ErrLostState)
+	if err := checkApplied(max(last, mark.index), at.applied); err != nil && !g.logless {
+		return err
+	}
+	reached, err := readEnd(g.dir)
+	if err != nil {
+		return err
+	}
+	if err := checkReached(max(last, mark.index), reached); err != nil {
+		return err
 	}
 	floor, err := openFloor(g.guard.stable)
 	if err != nil {

@@ -47,16 +47,14 @@ func (g *guard) rewrite() error {
 	if !ok {
 		return nil
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.closed {
-		return errClosed
-	}
-	if broken := g.broken.Load(); broken != nil {
-		return *broken
-	}
-	if err := log.Rewrite(); err != nil {
-		return g.breaks(fmt.Errorf("cannot rewrite log: %w", err))
-	}
-	return nil
+	return g.rewriteWith(log.Rewrite)
+}
+
+func (g *guard) rewriteWith(rewrite func() error) error {
+	return g.exclusively(func() error {
+		if err := catchDamage(rewrite); err != nil {
+			return g.breaks(fmt.Errorf("cannot rewrite log: %w", err))
+		}
+		return nil
+	})
 }

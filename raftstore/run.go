@@ -97,6 +97,7 @@ func (g *Group) startRaft() (err error) {
 	}
 	r.done.Go(func() { g.watchLeadership(r) })
 	r.done.Go(func() { g.takeSnapshots(r) })
+	r.done.Go(func() { g.coverDamage(r) })
 	r.done.Go(func() { g.beatAgain(r) })
 	r.done.Go(func() { g.watchCommits(r) })
 	r.done.Go(func() { g.resolveDoubt(r) })

@@ -1,16 +1,18 @@
 package raftstore
 
 import (
+	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore/uncached"
 )
 
@@ -25,6 +27,8 @@ type File struct {
 	// Read reads the file once, and returns ErrCorrupt if it is damaged or missing. It returns nil if
 	// the store no longer uses the file.
 	Read func(Pace) error
+	// Heal tries to remove damage for which Read has returned ErrHealable. It can be nil.
+	Heal func(context.Context) error
 }
 
 // Verify returns ErrCorrupt if two reads find damage. One wrong read can be a fault of the memory or a cable.
@@ -41,6 +45,12 @@ type Verifiable interface {
 	Files() ([]File, error)
 }
 
+// Inspectable is a KV that can read its files as a restart would.
+type Inspectable interface {
+	// Inspect passes check the state that is on disk. It may call check again after an error.
+	Inspect(check func(kv.View) error) error
+}
+
 // Watched is a KV that reports the damage that any read finds, including those of its background work.
 type Watched interface {
 	// OnDamage sets the function that receives the reports. It must not block.
@@ -50,12 +60,17 @@ type Watched interface {
 // Readable returns the error of read, or the ReadError with which a Snapshot panics in it.
 func Readable(read func() error) error { return readable(read) }
 
-// Files returns the state's files and the logs of the open replicas, ordered by path.
+// Files returns the state's files and the replicas' logs, ordered by path.
 func (s *Store) Files() (files []File, err error) {
 	if store, ok := s.parts.KV.(Verifiable); ok {
 		if files, err = store.Files(); err != nil {
 			return nil, err
 		}
+	}
+	if store, ok := s.parts.KV.(Inspectable); ok && !plant.On(plant.ScrubSkipsFiles) {
+		files = append(files,
+			File{Path: s.groupsDir(), Read: func(Pace) error { return asDamage(s.checkUnopened()) }},
+			File{Path: filepath.Join(s.config.Dir, "state"), Read: func(Pace) error { return asDamage(s.checkState(store)) }})
 	}
 	for _, g := range s.openGroups() {
 		own, err := g.files()
@@ -68,17 +83,70 @@ func (s *Store) Files() (files []File, err error) {
 	return files, nil
 }
 
+// asDamage turns ErrLostState into ErrCorrupt.
+func asDamage(err error) error {
+	if errors.Is(err, ErrLostState) && !errors.Is(err, ErrCorrupt) {
+		return fmt.Errorf("%w: %w", err, ErrCorrupt)
+	}
+	return err
+}
+
+// checkUnopened runs a start's check on the groups that are not open.
+func (s *Store) checkUnopened() error {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	if s.closed {
+		return nil
+	}
+	d, snapshot := s.disk(), s.parts.KV.Snapshot()
+	defer snapshot.Close()
+	d.State = snapshot
+	return d.checkExcept(func(id messages.GroupID) bool { return s.Group(id) != nil })
+}
+
+// checkState compares the state on disk with the markers of the open replicas.
+func (s *Store) checkState(store Inspectable) error {
+	markers := map[*Group]*marker{} // read first, because a marker is written after its state
+	for _, g := range s.openGroups() {
+		markers[g] = g.snapshots.marker.Load()
+	}
+	return store.Inspect(func(state kv.View) error {
+		identity, err := storeIdentity(state)
+		if err == nil && !bytes.Equal(identity, s.identity) {
+			err = fmt.Errorf("the node's database was deleted or replaced: %w", ErrLostState)
+		}
+		for g, m := range markers {
+			at, _, problem := Disk{State: state}.record(g.id)
+			if problem == nil && !at.restoring && s.Group(g.id) == g {
+				problem = m.check(identity, at)
+			}
+			err = cmp.Or(err, problem)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", filepath.Join(s.config.Dir, "state"), err)
+		}
+		return nil
+	})
+}
+
+// Dir returns the replica's directory, which is also the path of its File.
+func (g *Group) Dir() string { return g.dir }
+
 // files returns the replica's log. The log stores have no checksums of their own, so a whole log counts
 // as one file, which is read entry by entry.
 func (g *Group) files() ([]File, error) {
 	if log, ok := g.guard.log.(Verifiable); ok {
 		return log.Files()
 	}
+	inspector, ok := g.store.parts.Logs.(Inspector)
+	if !ok || plant.On(plant.ScrubSkipsFiles) {
+		return nil, nil
+	}
 	var size int64
 	eachFile(g.dir, func(_ string, info fs.FileInfo) { size += info.Size() })
 	return []File{{Path: g.dir, Size: size, Read: func(pace Pace) error {
 		eachFile(g.dir, func(path string, _ fs.FileInfo) { uncached.Evict(path) })
-		err := g.guard.verify(pace)
+		err := g.verify(inspector, pace)
 		if err == nil || errors.Is(err, errClosed) {
 			return nil
 		}
@@ -98,68 +166,53 @@ func eachFile(dir string, visit func(path string, info fs.FileInfo)) {
 	})
 }
 
-// verify reads Raft's values and the log's entries from their stores.
-func (g *guard) verify(pace Pace) error {
-	for _, key := range [][]byte{[]byte("CurrentTerm"), voteKey, markKey, markerKey} {
-		if err := g.inspect(func() error { return g.verifyValue(key) }); err != nil {
-			return err
-		}
+// verify checks the files of a running replica. It reads them by path, as a start would, because the open
+// stores do not notice a deleted file or a damaged header.
+func (g *Group) verify(inspector Inspector, pace Pace) error {
+	files := &logFiles{inspector: inspector, group: g.id, dir: g.dir, running: true}
+	// A concurrent write can look like damage, so a failed step is repeated while writes wait.
+	err := g.verifyBounds(files)
+	if errors.Is(err, ErrCorrupt) {
+		err = g.guard.exclusively(func() error { return g.verifyBounds(files) })
 	}
-	var last uint64
-	err := g.inspect(func() (err error) { last, err = g.log.LastIndex(); return err })
-	for index := uint64(1); err == nil && index <= last; index++ {
-		var entry raft.Log
-		if err = g.inspect(func() (err error) { index, err = g.verifyEntry(index, &entry); return err }); err == nil {
-			err = pace(len(entry.Data))
+	for last := files.bounds.Last; err == nil && files.more() && files.next <= last; {
+		var size int
+		if size, err = files.checkEntries(); errors.Is(err, ErrCorrupt) {
+			err = g.guard.exclusively(func() (err error) {
+				if err = g.verifyBounds(files); err == nil {
+					size, err = files.checkEntries()
+				}
+				return err
+			})
+		}
+		if err == nil {
+			err = pace(size)
 		}
 	}
 	return err
 }
 
-func (g *guard) verifyValue(key []byte) error {
-	value, err := g.stable.store.Get(key)
-	if isNotFound(err) {
-		return nil
+func (g *Group) verifyBounds(files *logFiles) error {
+	synced := g.guard.end.last.Load()
+	if _, err := g.store.disk().created(g.replica()); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = unsealValue(key, value)
+	if err := files.readValues(); err != nil {
+		return err
 	}
-	return err
-}
-
-// verifyEntry reads the first entry at or after an index, and returns that entry's index.
-func (g *guard) verifyEntry(index uint64, entry *raft.Log) (uint64, error) {
-	first, err := g.log.FirstIndex()
-	if err != nil {
-		return index, err
-	}
-	index = max(index, first)
-	if err = g.log.GetLog(index, entry); err == nil {
-		return index, unseal(index, entry)
-	}
-	first, firstErr := g.log.FirstIndex()
-	last, lastErr := g.log.LastIndex()
+	err := files.checkBounds(0)
 	switch {
-	case firstErr != nil || lastErr != nil || index < first || index > last: // the log was truncated
-		return index, errors.Join(firstErr, lastErr)
-	case errors.Is(err, raft.ErrLogNotFound):
-		return index, fmt.Errorf("log entry %d is missing: %w", index, ErrCorrupt)
+	case err != nil && !errors.Is(err, ErrLostState):
+		return err
+	case files.bounds.Last < synced:
+		err = fmt.Errorf("the log's files end at entry %d instead of %d: %w", files.bounds.Last, synced, ErrCorrupt)
+	case files.bounds.Flaw != "":
+		err = fmt.Errorf("%s: %w", files.bounds.Flaw, ErrCorrupt)
+	default:
+		return asDamage(err)
 	}
-	return index, fmt.Errorf("cannot read log entry %d: %w", index, err)
-}
-
-// inspect is like do, but an error does not stop the replica, which may never need what was read.
-func (g *guard) inspect(read func() error) (err error) {
-	g.mu.RLock()
-	defer g.mu.RUnlock()
-	if g.closed || g.broken.Load() != nil {
-		return errClosed
+	if _, ok := g.guard.log.(Segmented); ok { // it can continue in a new file
+		return Healable(err)
 	}
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("%v: %w", p, ErrCorrupt)
-		}
-	}()
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	return read()
+	return err
 }

@@ -126,7 +126,8 @@ type Logs interface {
 	Kind() string
 	// Open opens the log and the stable store, which must not share a file. With
 	// create they may be missing; without, missing ones are an ErrCorrupt.
-	// It calls RecordDoubt before it drops a write that may have been synced.
+	// It calls RecordDoubt before it drops a write that may have been synced. The entries
+	// that it finds are synced when it returns.
 	Open(group messages.GroupID, dir string, create bool) (LogStore, StableStore, error)
 }
 

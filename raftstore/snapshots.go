@@ -39,7 +39,9 @@ const (
 // errConflict refuses a snapshot that raft cannot install while it runs.
 var errConflict = errors.New("the received snapshot overlaps this node's Raft log, and will be installed after Raft restarts automatically; no action is needed")
 
-func (s *snapshots) file() string { return filepath.Join(s.dir, "received.snapshot") }
+const receivedFile = "received.snapshot"
+
+func (s *snapshots) file() string { return filepath.Join(s.dir, receivedFile) }
 
 // List gives the replica's own snapshot.
 func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
@@ -111,9 +113,13 @@ func (s *snapshots) openStream() (*raft.SnapshotMeta, io.ReadCloser, error) {
 // cut it up to the replica's own snapshot, which may be past the last entry that the
 // state has anything of: then the state is also that at the snapshot's index.
 func (s *snapshots) connect(h *head) error {
+	m := s.marker.Load()
+	if h.applied >= m.index {
+		return nil
+	}
 	first, err := s.guard.FirstIndex()
 	has := first > 0 && first <= h.applied
-	if m := s.marker.Load(); err == nil && !has && h.applied < m.index && !plant.On(plant.LogCutTooFar) {
+	if err == nil && !has && !plant.On(plant.LogCutTooFar) {
 		h.applied, h.term = m.index, m.term
 	}
 	return err
@@ -236,8 +242,7 @@ func lacks(k []byte) bool {
 // the file it came in.
 func (s *snapshots) installed(h head) error {
 	if h.applied > s.marker.Load().index {
-		m := marker{store: s.identity, index: h.applied, term: h.term, applied: h.applied, configIndex: h.configIndex, config: h.config}
-		if err := s.write(m); err != nil {
+		if err := s.write(h.marker(s.identity)); err != nil {
 			return err
 		}
 	}
@@ -247,34 +252,45 @@ func (s *snapshots) installed(h head) error {
 // resume finishes, before raft starts, what a crash or a conflict left of an
 // installation. It gives the record as it is then.
 func (s *snapshots) resume(at record) (record, error) {
-	f, err := os.Open(s.file())
-	if errors.Is(err, os.ErrNotExist) {
-		if at.restoring {
-			return at, fmt.Errorf("cannot resume snapshot restore: snapshot is missing: %w", ErrLostState)
-		}
-		return at, nil
-	}
-	if err != nil {
-		return at, err
-	}
-	defer f.Close()
-	h, err := verifyStream(f)
+	h, pending, err := pendingSnapshot(s.file(), at)
 	switch {
-	case err != nil && at.restoring:
-		return at, fmt.Errorf("cannot resume snapshot restore: snapshot is damaged (%v): %w", err, ErrLostState)
-	case err != nil: // cut short while it was received: it was never acknowledged
+	case err != nil:
+		return at, err
+	case !pending:
 		return at, removeFile(s.file())
-	case !at.restoring && h.applied == at.applied && h.term == at.term:
+	case !at.restoring && h.applied == at.applied:
 		// It was installed, all but its marker; or the log has come to its end.
 		if err := s.state.flush(); err != nil {
 			return at, err
 		}
 		return at, s.installed(h)
-	case !at.restoring && h.applied <= at.applied:
-		return at, removeFile(s.file())
 	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
+	f, err := os.Open(s.file())
+	if err != nil {
 		return at, err
 	}
+	defer f.Close()
 	return s.install(f, at.incarnation)
+}
+
+// pendingSnapshot reports whether a file has a received snapshot whose installation must be completed.
+func pendingSnapshot(path string, at record) (h head, pending bool, err error) {
+	f, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		if at.restoring {
+			return h, false, fmt.Errorf("cannot resume snapshot restore: snapshot is missing: %w", ErrLostState)
+		}
+		return h, false, nil
+	}
+	if err != nil {
+		return h, false, err
+	}
+	defer f.Close()
+	switch h, err = verifyStream(f); {
+	case err != nil && at.restoring:
+		return h, false, fmt.Errorf("cannot resume snapshot restore: snapshot is damaged (%v): %w", err, ErrLostState)
+	case err != nil: // cut short while it was received: it was never acknowledged
+		return h, false, nil
+	}
+	return h, at.restoring || h.applied > at.applied || h.applied == at.applied && h.term == at.term, nil
 }

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -84,20 +83,9 @@ func (s *Store) inbox(id messages.GroupID) *transport {
 func (s *Store) identify() error {
 	snapshot := s.parts.KV.Snapshot()
 	defer snapshot.Close()
-	err := readable(func() error {
-		if id, ok := snapshot.Get(identityKey); ok {
-			s.identity = append([]byte(nil), id...)
-		}
-		return nil
-	})
-	if err != nil {
+	var err error
+	if s.identity, err = storeIdentity(snapshot); err != nil || s.identity != nil {
 		return err
-	}
-	if s.identity != nil {
-		if len(s.identity) != identitySize {
-			return fmt.Errorf("cannot read the ID of the key-value store: %w", ErrCorrupt)
-		}
-		return nil
 	}
 	s.identity = make([]byte, identitySize)
 	rand.Read(s.identity)
@@ -106,6 +94,18 @@ func (s *Store) identify() error {
 		return err
 	}
 	return s.parts.KV.Flush()
+}
+
+// storeIdentity returns a key-value store's identity, or nil if it has none.
+func storeIdentity(state kv.View) (identity []byte, err error) {
+	err = readable(func() error {
+		id, _ := state.Get(identityKey)
+		if identity = append(identity, id...); identity != nil && len(identity) != identitySize {
+			return fmt.Errorf("cannot read the ID of the key-value store: %w", ErrCorrupt)
+		}
+		return nil
+	})
+	return identity, err
 }
 
 // OpenGroup opens this node's replica of a group, and starts it.
@@ -123,12 +123,7 @@ func (s *Store) OpenGroup(c GroupConfig) (*Group, error) {
 	}
 	g, err := s.openGroup(c)
 	if err != nil {
-		if errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrLostState) {
-			err = fmt.Errorf("%w: %w", ErrLostState, err)
-		}
-		if errors.Is(err, ErrLostState) {
-			err = fmt.Errorf("%s: %w", filepath.Join(s.groupsDir(), Replica{c.ID, c.Incarnation}.name()), err)
-		}
+		err = asLoss(s.disk().path(Replica{c.ID, c.Incarnation}), err)
 		return nil, fmt.Errorf("cannot open replica %s of %s: %w", serverID(s.config.Node, c.Incarnation), c.ID.Name(), err)
 	}
 	s.mu.Lock()

@@ -217,7 +217,7 @@ func TestUnusableDirectoriesAreReported(t *testing.T) {
 		f.disk.hook.Store(nil)
 
 		must(t, os.WriteFile(s.groupsDir(), nil, 0o600))
-		wantText(t, errorOf(f.tryOpen()), "mkdir")
+		wantText(t, errorOf(f.tryOpen()), "not a directory")
 		f.close()
 		wantText(t, f.tryOpenStore(), "cannot list replicas")
 	})
@@ -272,7 +272,7 @@ func TestOpeningFinishesAllRemovals(t *testing.T) {
 		for _, name := range []string{"1-1", "2-1"} {
 			must(t, os.MkdirAll(filepath.Join(groups, name+removed), 0o700))
 		}
-		left, err := f.openStore().list(removed)
+		left, err := listReplicas(f.openStore().groupsDir(), removed)
 		must(t, err)
 		equal(t, "unfinished removals", left, nil)
 	})

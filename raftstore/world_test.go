@@ -263,7 +263,7 @@ func newNode(t testing.TB, n *network, id messages.NodeID) *node {
 	me := &node{t: t, id: id, net: n, dir: t.TempDir(), incarnation: 1, kv: raftstore.NewMemory(), machine: ledger{}}
 	// A busy machine must not move leadership by itself.
 	me.config = raftstore.Config{Dir: me.dir, Node: id, Heartbeat: 500 * time.Millisecond, Election: 500 * time.Millisecond, Lease: 500 * time.Millisecond, RPC: 2 * time.Second}
-	me.parts = raftstore.Parts{Logs: boltlog.Logs{}, Now: time.Now, Logger: logger(t, id)}
+	me.parts = raftstore.Parts{Logs: boltlog.Logs{}, List: new(replicaList), Now: time.Now, Logger: logger(t, id)}
 	me.parts.Report = func(_ context.Context, to messages.NodeID, _ raftstore.Replica) (raftstore.LogReport, error) {
 		return n.report(id, to)
 	}
@@ -282,8 +282,19 @@ func logger(t testing.TB, id messages.NodeID) *slog.Logger {
 
 const testGroup messages.GroupID = 7
 
-// try opens the store and its replica.
+// try opens the store and its replica. It fails the test if the start's check predicts another outcome.
 func (n *node) try(bootstrap bool) error {
+	n.t.Helper()
+	_, inspected := n.parts.Logs.(raftstore.Inspector)
+	checked := n.check()
+	err := n.open(bootstrap)
+	if checked != nil && err == nil || inspected && checked == nil && errors.Is(err, raftstore.ErrLostState) {
+		n.t.Errorf("the check of %s returned %v, but opening returned %v", n.id, checked, err)
+	}
+	return err
+}
+
+func (n *node) open(bootstrap bool) error {
 	n.parts.KV, n.parts.Pulse = n.kv, n.net.pulse(n.id)
 	if n.wrap != nil {
 		n.parts.KV = n.wrap(n.kv)

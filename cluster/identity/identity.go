@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 
 	"github.com/google/uuid"
@@ -36,6 +37,10 @@ type Identity struct {
 	// Closing: the node founds a closed network, whose model does not say yet that it is closed; or it was made from
 	// one, and has no secret yet.
 	Closing bool `json:"closing,omitempty"`
+
+	// Replicas has the incarnation of each replica that the directory must contain. Earlier releases drop
+	// the field when they start, so it cannot be out of date after a rollback.
+	Replicas map[messages.GroupID]uint64 `json:"replicas,omitempty"`
 }
 
 const (
@@ -60,6 +65,7 @@ func HoldsRecovery(path string) bool {
 type Directory struct {
 	path     string
 	lock     *os.File
+	mu       sync.Mutex               // held during each change of the identity
 	identity atomic.Pointer[Identity] // replaced as a whole: many read it
 	made     bool                     // Open made the directory itself
 }
@@ -162,6 +168,8 @@ func (d *Directory) Identity() Identity { return *d.identity.Load() }
 
 // SetNetwork records the network that the node belongs to from now on.
 func (d *Directory) SetNetwork(id string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	i := d.Identity()
 	if i.Network == id {
 		return nil
@@ -175,6 +183,8 @@ func (d *Directory) SetNetwork(id string) error {
 
 // SetName records what the node is called from now on.
 func (d *Directory) SetName(name string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	i := d.Identity()
 	i.Name = name
 	return d.write(i)
@@ -182,6 +192,8 @@ func (d *Directory) SetName(name string) error {
 
 // SetLacks records whether the disk lacks what the node has acknowledged.
 func (d *Directory) SetLacks(lacks bool) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	i := d.Identity()
 	if i.Lacks == lacks {
 		return nil
@@ -192,11 +204,25 @@ func (d *Directory) SetLacks(lacks bool) error {
 
 // SetClosing records whether the network that the node founds is still to be closed.
 func (d *Directory) SetClosing(closing bool) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	i := d.Identity()
 	if i.Closing == closing {
 		return nil
 	}
 	i.Closing = closing
+	return d.write(i)
+}
+
+// Replicas returns Identity.Replicas. The caller must not modify the map.
+func (d *Directory) Replicas() map[messages.GroupID]uint64 { return d.Identity().Replicas }
+
+// SetReplicas records the replicas that the directory must contain.
+func (d *Directory) SetReplicas(replicas map[messages.GroupID]uint64) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	i := d.Identity()
+	i.Replicas = replicas
 	return d.write(i)
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -36,7 +37,7 @@ func TestIdentityIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer d.Close()
-	if got, want := d.Identity(), (Identity{Node: was.Node, Boot: 2, Network: "n", Name: "first", Run: d.Identity().Run, RunBefore: was.Run}); got != want || got.Run == was.Run {
+	if got, want := d.Identity(), (Identity{Node: was.Node, Boot: 2, Network: "n", Name: "first", Run: d.Identity().Run, RunBefore: was.Run}); !reflect.DeepEqual(got, want) || got.Run == was.Run {
 		t.Errorf("after a restart it is %+v, want %+v", got, want)
 	}
 }

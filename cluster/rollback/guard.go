@@ -322,3 +322,6 @@ func (g *Guard) others(nodes []messages.NodeID) map[messages.NodeID]bool {
 	}
 	return set
 }
+
+// Met returns the records of other nodes.
+func (g *Guard) Met() *identity.Met { return g.met }

@@ -78,14 +78,18 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		&controller.SpaceWatcher{Place: n.place, Boundary: n.boundary, Replicas: n.replicas, Gossip: n.gossip, Disk: &n.disk,
 			Log: n.log},
 		&controller.DiskReporter{Gossip: n.gossip, Disk: &n.disk, Log: n.log},
-		&controller.Purger{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Peers: n.peers,
-			Router: n.router, Store: n.store, Blobs: n.blobs, Snapshots: n.snapshots, Disk: &n.disk,
-			BackupStatus: n.continuous.Status, HoldsOldFiles: func() bool { return repair.HoldsOldFiles(n.place.Path) },
-			KeptCopies: func() []string { return repair.KeptCopies(n.place.Path) }, Log: n.log},
+		n.newPurger(),
 		n.knocker,
 		n.scrubber,
 		repairLoop{n},
 	}
+}
+
+func (n *Node) newPurger() *controller.Purger {
+	return &controller.Purger{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Peers: n.peers,
+		Router: n.router, Store: n.store, Blobs: n.blobs, Snapshots: n.snapshots, Disk: &n.disk,
+		BackupStatus: n.continuous.Status, HoldsOldFiles: func() bool { return repair.HoldsOldFiles(n.place.Path) },
+		KeptCopies: func() []string { return repair.KeptCopies(n.place.Path) }, Log: n.log}
 }
 
 // metaLeaderLoops returns the loops that run while this node leads the meta group, in their starting order.

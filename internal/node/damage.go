@@ -112,7 +112,7 @@ func (n *Node) openRepair() {
 	if store, ok := n.boundary.KV.(raftstore.Watched); ok {
 		store.OnDamage(n.damage.Suspect)
 	}
-	n.scrubber = &repair.Scrubber{Monitor: n.damage, Files: n.store.Files, Opened: n.allOpen, Delay: n.config.ScrubDelay, Log: n.log}
+	n.scrubber = &repair.Scrubber{Monitor: n.damage, Files: n.scrubbedFiles, Opened: n.allOpen, Delay: n.config.ScrubDelay, Log: n.log}
 	n.metrics.ReportDamage(n.scrubber.Verified, n.damage.Suspected)
 	n.health = &repair.HealthService{Model: n.model, Monitor: n.damage, Unsafe: n.mayLackEntries, Probe: n.stalls.ServeProbe}
 	n.peers.Handle(repair.KindHealth, n.health.Serve)

@@ -249,7 +249,7 @@ func (n *Node) open(c *shutdown.Closers) (err error) {
 	if n.store, err = raftstore.Open(raftstore.Config{Dir: n.place.Path, Node: n.self.Node, ReserveBytes: n.boundary.Reserve(),
 		SnapshotBytes: n.config.Snapshot, TrailingBytes: n.config.Snapshot,
 		PageBytes: n.config.Snapshot / 4},
-		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Report: report, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
+		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, List: n.place.Directory, Suspect: n.damage.Suspect, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Report: report, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
 		return errors.Join(err, n.boundary.KV.Close())
 	}
 	c.Add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })

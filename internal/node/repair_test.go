@@ -80,8 +80,16 @@ func (s *supervised) has(name string) bool {
 	return err == nil
 }
 
-// damageColdData flips a bit in the first entry of a partition's log, which a running server does not read.
+// damageColdData damages a file that a running server does not read, and cannot heal.
 func (s *supervised) damageColdData(t *testing.T) {
+	paths, _ := filepath.Glob(filepath.Join(s.config.Data, "groups", "1-*", "kind"))
+	if err := os.Truncate(paths[0], 1); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// damageFirstEntry flips a bit in the first entry of a partition's log, which a running server does not read.
+func (s *supervised) damageFirstEntry(t *testing.T) (path string) {
 	paths, _ := filepath.Glob(filepath.Join(s.config.Data, "groups", "1-*", "wal", "*.wal"))
 	f, err := os.OpenFile(paths[0], os.O_RDWR, 0)
 	if err != nil {
@@ -94,6 +102,7 @@ func (s *supervised) damageColdData(t *testing.T) {
 	if err := errors.Join(readErr, err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
+	return paths[0]
 }
 
 // request does what `flow-node repair` does, and returns the refusal.
@@ -194,6 +203,26 @@ func TestAServerWithColdDamageRepairsItselfUnderLoad(t *testing.T) {
 	if !slices.Equal(others, []messages.NodeID{w.servers[1].id(), w.servers[2].id()}) {
 		t.Error("a healthy server was repaired")
 	}
+}
+
+func TestASingleNodeHealsItsLogAndItsRecords(t *testing.T) {
+	t.Parallel()
+	w, s := &world{t: t}, newSupervised(t, t.TempDir(), "a")
+	s.start(t)
+	w.until("the node to be ready", s.ready)
+	id, n, segment := s.id(), s.node.Load(), s.damageFirstEntry(t)
+	if err := errors.Join(os.Remove(n.dataFile("identity")), os.WriteFile(n.dataFile("met"), []byte("{"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	w.until("the damage to be gone", func() bool {
+		_, err := os.Stat(segment)
+		return err != nil && s.id() == id && n.rollback.Met().Verify() == nil && !n.damage.Suspected()
+	})
+	if err := s.stop(); err != nil || s.node.Load() != n {
+		t.Fatalf("the node has restarted or failed: %v", err)
+	}
+	s.start(t)
+	w.until("the node to be ready again", s.ready)
 }
 
 func TestTwoDamagedServersWaitForAnOperator(t *testing.T) {

@@ -67,10 +67,8 @@ func openVisiting(path string, create bool, visit func(key []byte)) (s *raftbolt
 	each := func(key []byte, isBucket bool) error {
 		if !isBucket {
 			visit(key)
-		} else if name := string(key); name != "logs" && name != "conf" { // the library would create an empty one instead
-			return damaged("unknown bucket %q", name)
 		}
-		return nil
+		return checkBucket(key, isBucket)
 	}
 	if !create {
 		if err := prepare(path, filepath.Dir(path), each); errors.Is(err, fs.ErrNotExist) {

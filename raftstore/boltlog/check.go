@@ -23,20 +23,28 @@ func check(path string) error {
 
 // inspect is check, and also returns what it found. It passes each key to visit, unless that is nil.
 func inspect(path string, visit func(key []byte, isBucket bool) error) (*checker, error) {
+	c := &checker{visit: visit}
+	return c, c.run(path)
+}
+
+func (c *checker) run(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer f.Close()
-	c := &checker{file: f, size: os.Getpagesize(), seen: map[uint64]bool{}, visit: visit}
+	c.file, c.size, c.seen = f, os.Getpagesize(), map[uint64]bool{}
 	root, err := c.meta()
 	if err == nil {
 		err = c.walk(root, nil, nil, 0)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("check %s: %w", path, err)
+	if err == nil {
+		err = c.checkFreelist()
 	}
-	return c, nil
+	if err != nil {
+		return fmt.Errorf("check %s: %w", path, err)
+	}
+	return nil
 }
 
 type checker struct {
@@ -46,6 +54,13 @@ type checker struct {
 	seen  map[uint64]bool
 	visit func(key []byte, isBucket bool) error
 	metas int // the number of valid meta pages
+
+	freelist uint64 // its page, or noFreelist
+
+	wanted string                        // the bucket whose contents are passed to pair
+	from   []byte                        // that bucket's pages before this key are skipped
+	pair   func(key, value []byte) error // can be nil
+	inside bool                          // the walk is in that bucket
 }
 
 // Bbolt's format, version 2.
@@ -54,6 +69,8 @@ const (
 	element      = 16 // of a branch: pos(4) ksize(4) page(8); of a leaf: flags(4) pos(4) ksize(4) vsize(4)
 	branchPage   = 0x01
 	leafPage     = 0x02
+	freelistPage = 0x10
+	noFreelist   = 1<<64 - 1
 	bucketFlag   = 0x01
 	bucketHeader = 16 // root(8) sequence(8)
 	metaLength   = 64 // with its checksum in the last 8
@@ -84,7 +101,7 @@ func (c *checker) meta() (root uint64, err error) {
 		c.metas++
 		c.size = int(binary.NativeEndian.Uint32(b[8:])) // as it was made
 		if at := binary.NativeEndian.Uint64(b[48:]); !found || at > newest {
-			found, newest = true, at
+			found, newest, c.freelist = true, at, binary.NativeEndian.Uint64(b[32:])
 			root, c.pages = binary.NativeEndian.Uint64(b[16:]), binary.NativeEndian.Uint64(b[40:])
 		}
 	}
@@ -124,8 +141,11 @@ func (c *checker) elements(b []byte, id uint64, low, high []byte, depth int) err
 	for i := range count {
 		at := pageHeader + i*element
 		if flags == branchPage {
+			if c.inside && i < count-1 && bytes.Compare(keys[i+1], c.from) <= 0 {
+				continue
+			}
 			err = c.walk(binary.NativeEndian.Uint64(b[at+8:]), keys[i], keys[i+1], depth+1)
-		} else if err = c.leaf(b, at, depth); err == nil && c.visit != nil {
+		} else if err = c.leaf(b, keys[i], at, depth); err == nil && c.visit != nil {
 			err = c.visit(keys[i], binary.NativeEndian.Uint32(b[at:])&bucketFlag != 0)
 		}
 		if err != nil {
@@ -172,15 +192,26 @@ func sortedKeys(page []byte, flags uint16, count int, low, high []byte) ([][]byt
 }
 
 // leaf checks one element of a leaf page, and goes into it if it is a bucket.
-func (c *checker) leaf(b []byte, at, depth int) error {
+func (c *checker) leaf(b, key []byte, at, depth int) error {
 	field := func(i int) uint64 { return uint64(binary.NativeEndian.Uint32(b[at+4*i:])) }
 	value := uint64(at) + field(1) + field(2)
 	if value+field(3) > uint64(len(b)) {
 		return damaged("element extends past the end of its page")
 	}
 	if field(0)&bucketFlag == 0 {
+		if c.inside {
+			return c.pair(key, b[value:value+field(3)])
+		}
+		if depth == 0 {
+			return damaged("%q is not a bucket", key)
+		}
 		return nil
 	}
+	if c.inside {
+		return damaged("unexpected bucket %q", key)
+	}
+	c.inside = c.pair != nil && string(key) == c.wanted
+	defer func() { c.inside = false }()
 	if field(3) < bucketHeader {
 		return damaged("invalid bucket size: %d bytes", field(3))
 	}
@@ -191,6 +222,32 @@ func (c *checker) leaf(b []byte, at, depth int) error {
 		return damaged("invalid size of an inline bucket: %d bytes", field(3))
 	}
 	return c.elements(b[value+bucketHeader:value+field(3)], 0, nil, nil, depth+1)
+}
+
+// checkFreelist checks the list of free pages, if the file stores one. It must follow the walk.
+func (c *checker) checkFreelist() error {
+	if c.freelist == noFreelist {
+		return nil
+	}
+	b, err := c.page(c.freelist)
+	if err != nil {
+		return err
+	}
+	count, ids := uint64(binary.NativeEndian.Uint16(b[10:])), b[pageHeader:]
+	if count == 0xffff { // a larger count precedes the IDs
+		count, ids = binary.NativeEndian.Uint64(ids), ids[8:]
+	}
+	if binary.NativeEndian.Uint16(b[8:]) != freelistPage || count > uint64(len(ids)/8) {
+		return damaged("page %d is not a list of free pages", c.freelist)
+	}
+	for i := range count {
+		id := binary.NativeEndian.Uint64(ids[8*i:])
+		if id < 2 || id >= c.pages || c.seen[id] {
+			return damaged("page %d is wrongly listed as free", id)
+		}
+		c.seen[id] = true
+	}
+	return nil
 }
 
 // page reads a page with what it flows over to.

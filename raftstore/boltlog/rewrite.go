@@ -21,6 +21,15 @@ const rewriteBatch = 64
 // Rewrite copies the entries into a new file, which then replaces the old one. A crash leaves one
 // of the two intact.
 func (s *store) Rewrite() error {
+	first, err := s.FirstIndex()
+	if err != nil {
+		return err
+	}
+	return s.RewriteFrom(first)
+}
+
+// RewriteFrom implements raftstore.Salvager.
+func (s *store) RewriteFrom(first uint64) error {
 	next := s.path + ".next"
 	if err := os.RemoveAll(next); err != nil {
 		return err
@@ -29,7 +38,7 @@ func (s *store) Rewrite() error {
 	if err != nil {
 		return err
 	}
-	if err = s.copyTo(fresh); err == nil {
+	if err = s.copyTo(fresh, first); err == nil {
 		err = os.Rename(next, s.path)
 	}
 	if err != nil {
@@ -40,14 +49,13 @@ func (s *store) Rewrite() error {
 	return errors.Join(old.Close(), syncDir(filepath.Dir(s.path)))
 }
 
-func (s *store) copyTo(to *raftboltdb.BoltStore) error {
-	first, err := s.FirstIndex()
-	if err != nil || first == 0 {
-		return err
-	}
+func (s *store) copyTo(to *raftboltdb.BoltStore, first uint64) error {
 	last, err := s.LastIndex()
 	if err != nil {
 		return err
+	}
+	for first <= last && errors.Is(s.GetLog(first, new(raft.Log)), raft.ErrLogNotFound) {
+		first++ // a snapshot has truncated the log since the caller chose the index
 	}
 	for from := first; from <= last; from += rewriteBatch {
 		batch := make([]*raft.Log, min(rewriteBatch, last-from+1))

@@ -23,6 +23,11 @@ func (r *readingAhead) OpenWriter(dir, name string) (types.WritableFile, error) 
 	return &bufferedFile{WritableFile: f, bypass: &r.opened, buffer: make([]byte, 0, readAheadSize)}, nil
 }
 
+// buffered buffers the small reads of a file that only one goroutine uses.
+func buffered(f types.WritableFile) *bufferedFile {
+	return &bufferedFile{WritableFile: f, bypass: new(atomic.Bool), buffer: make([]byte, 0, readAheadSize)}
+}
+
 type bufferedFile struct {
 	types.WritableFile
 	bypass *atomic.Bool

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
@@ -35,16 +34,13 @@ func mend(dir string, files types.VFS) (err error) {
 	if err != nil {
 		return boltlog.Classify(err)
 	}
-	if len(list.Segments) == 0 { // the library would delete the files and start an empty log
-		return fmt.Errorf("corrupt data: the list of Raft log files is empty: %w", types.ErrCorrupt)
+	if err := checkList(list); err != nil {
+		return err
 	}
 	m := &mended{dir, files, segment.NewFiler(dir, files), list}
 	changed := false
 	for i := range m.list.Segments {
 		s, did := &m.list.Segments[i], false
-		if s.BaseIndex == 0 || s.MinIndex < s.BaseIndex || s.Codec != wal.CodecBinaryV1 || s.SealTime.IsZero() && i < len(list.Segments)-1 {
-			return fmt.Errorf("corrupt data: entry %d in the list of Raft log files is invalid: %w", i, types.ErrCorrupt)
-		}
 		if s.SealTime.IsZero() {
 			did, err = m.finishRotation(s)
 		} else {
@@ -55,10 +51,25 @@ func mend(dir string, files types.VFS) (err error) {
 		}
 		changed = changed || did
 	}
-	if !changed {
-		return nil
+	if changed {
+		if err := db.CommitState(m.list); err != nil {
+			return err
+		}
 	}
-	return db.CommitState(m.list)
+	// The library syncs the directory only on the first append to a segment that this process has created.
+	return errors.Join(syncPath(files, dir, metadb.FileName), syncPath(files, dir, "."))
+}
+
+// syncPath syncs a file or a directory, unless files does not support that.
+func syncPath(files types.VFS, dir, name string) error {
+	f, err := files.OpenReader(dir, name)
+	if err != nil {
+		return err
+	}
+	if file, ok := f.(interface{ Sync() error }); ok {
+		err = file.Sync()
+	}
+	return errors.Join(err, f.Close())
 }
 
 // finishRotation begins the segment behind the last one if that is full. The library
@@ -90,12 +101,13 @@ func (m *mended) finishRotation(tail *types.SegmentInfo) (changed bool, err erro
 }
 
 // recover opens a segment to write behind its last whole batch. For doubt, see dropTorn.
+// It syncs the segment, because the last process may have been killed before it did.
 func (m *mended) recover(s types.SegmentInfo, doubt func() error) (types.SegmentWriter, error) {
 	f, err := m.files.OpenWriter(m.dir, segment.FileName(s))
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(dropTorn(f, doubt), f.Close()); err != nil {
+	if err := errors.Join(dropTorn(f, doubt), f.Sync(), f.Close()); err != nil {
 		return nil, err
 	}
 	return m.filer.RecoverTail(s)
@@ -109,8 +121,8 @@ func (m *mended) sealAgain(s *types.SegmentInfo) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	found, err := indexIsValid(f, *s)
-	if err = errors.Join(err, f.Close()); err != nil || found {
+	offsets, err := readIndex(f, *s)
+	if err = errors.Join(err, f.Close()); err != nil || offsets != nil {
 		return false, err
 	}
 	open := *s

@@ -1,6 +1,7 @@
 package wallog
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -28,12 +29,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // dropTorn zeroes what follows the last complete batch. Usually that is a batch that was only partly
 // written because the disk was full or the node crashed. Its entries were never acknowledged. If it is
-// anything else, dropTorn first calls doubt.
+// anything else, dropTorn first calls doubt. The caller must sync the file.
 //
 // The library would leave the batch in place, and treats a segment as sealed if it finds an index
 // frame, even in a torn batch. The earlier entries would then be unreachable.
 func dropTorn(f types.WritableFile, doubt func() error) error {
-	end, err := endOfCompleteBatches(f)
+	_, end, err := completeBatches(f)
 	if err != nil {
 		return err
 	}
@@ -55,7 +56,7 @@ func dropTorn(f types.WritableFile, doubt func() error) error {
 			}
 		}
 	}
-	return f.Sync()
+	return nil
 }
 
 // tailChunk is how much of a segment's tail is read or cleared at a time.
@@ -84,6 +85,9 @@ func readTail(f io.ReaderAt, offset int64) (tail []byte, size int64, err error) 
 
 // written returns the range of b without leading and trailing zeros.
 func written(b []byte) (from, to int) {
+	for bytes.HasPrefix(b[from:], zeros[:sector]) { // most of a new segment is zero
+		from += sector
+	}
 	for from < len(b) && b[from] == 0 {
 		from++
 	}
@@ -93,30 +97,35 @@ func written(b []byte) (from, to int) {
 	return from, to
 }
 
-// endOfCompleteBatches returns the end offset of the last batch that matches its checksum. The library
-// would silently drop a last batch that does not. Earlier entries are verified when they are read.
-func endOfCompleteBatches(f io.ReaderAt) (int64, error) {
+// completeBatches returns the end offset of the last batch that matches its checksum, and the offsets of the
+// entries before it. The library would silently drop a last batch that does not match. Earlier entries are
+// verified when they are read.
+func completeBatches(f io.ReaderAt) (entries []uint32, end int64, err error) {
 	type batch struct {
 		start, end int64
 		sum        uint32
+		entries    int // up to its end
 	}
 	var batches []batch
 	start, at := int64(0), int64(segmentHeader)
 	for head := make([]byte, frameHeader); ; {
 		if n, err := f.ReadAt(head, at); n < frameHeader {
 			if err != io.EOF {
-				return 0, fmt.Errorf("cannot read the Raft log file at byte %d: %w", at, err)
+				return nil, 0, fmt.Errorf("cannot read the Raft log file at byte %d: %w", at, err)
 			}
 			break
 		}
 		size := int64(binary.LittleEndian.Uint32(head[4:]))
 		switch head[0] {
-		case frameEntry, frameIndex:
+		case frameEntry:
+			entries = append(entries, uint32(at))
+			fallthrough
+		case frameIndex:
 			at += frameHeader + (size+7)&^7
 			continue
 		case frameCommit:
 			at += frameHeader
-			batches, start = append(batches, batch{start, at, uint32(size)}), at
+			batches, start = append(batches, batch{start, at, uint32(size), len(entries)}), at
 			continue
 		}
 		break
@@ -124,34 +133,35 @@ func endOfCompleteBatches(f io.ReaderAt) (int64, error) {
 	for _, b := range slices.Backward(batches) {
 		got := crc32.New(castagnoli)
 		if _, err := io.Copy(got, io.NewSectionReader(f, b.start, b.end-frameHeader-b.start)); err != nil {
-			return 0, fmt.Errorf("cannot read the last entries of the Raft log: %w", err)
+			return nil, 0, fmt.Errorf("cannot read the last entries of the Raft log: %w", err)
 		}
 		if got.Sum32() == b.sum {
-			return b.end, nil
+			return entries[:b.entries], b.end, nil
 		}
 	}
-	return 0, nil
+	return nil, 0, nil
 }
 
-// indexIsValid reports whether a sealed segment's index points to its entries.
-func indexIsValid(f io.ReaderAt, s types.SegmentInfo) (bool, error) {
+// readIndex returns the offsets in a sealed segment's index, or nil if they cannot be those of its entries.
+func readIndex(f io.ReaderAt, s types.SegmentInfo) ([]uint32, error) {
 	count := s.MaxIndex + 1 - s.BaseIndex
 	if count > s.IndexStart/frameHeader {
-		return false, nil
+		return nil, nil
 	}
 	b := make([]byte, 4*count)
 	if n, err := f.ReadAt(b, int64(s.IndexStart)); n < len(b) {
 		if errors.Is(err, io.EOF) {
-			return false, nil
+			return nil, nil
 		}
-		return false, fmt.Errorf("cannot read the index: %w", err)
+		return nil, fmt.Errorf("cannot read the index: %w", err)
 	}
+	offsets := make([]uint32, 0, count)
 	for last := uint32(0); len(b) > 0; b = b[4:] {
 		next := binary.LittleEndian.Uint32(b)
 		if next <= last || uint64(next) >= s.IndexStart {
-			return false, nil
+			return nil, nil
 		}
-		last = next
+		offsets, last = append(offsets, next), next
 	}
-	return true, nil
+	return offsets, nil
 }

@@ -65,8 +65,9 @@ func open(dir string, create bool, files types.VFS) (w *wal.WAL, err error) {
 		}
 	}()
 	segments := new(sealingFiler)
+	list := &checkedList{path: filepath.Join(dir, metadb.FileName), failed: func(error) {}}
 	if n, ok := files.(*noting); ok {
-		segments = &n.segments
+		segments, list.failed = &n.segments, func(err error) { n.failed.Store(&err) }
 	}
 	if !create {
 		ahead := &readingAhead{VFS: files}
@@ -77,11 +78,11 @@ func open(dir string, create bool, files types.VFS) (w *wal.WAL, err error) {
 		}
 	}
 	segments.SegmentFiler = segment.NewFiler(dir, files)
-	w, err = wal.Open(dir, wal.WithSegmentSize(SegmentSize), wal.WithSegmentFiler(segments), wal.WithLogger(hclog.NewNullLogger()))
+	w, err = wal.Open(dir, wal.WithSegmentSize(SegmentSize), wal.WithSegmentFiler(segments), wal.WithMetaStore(list), wal.WithLogger(hclog.NewNullLogger()))
 	if err == nil {
 		return w, nil
 	}
-	return nil, damaged(dir, err, create)
+	return nil, errors.Join(damaged(dir, err, create), list.Close()) // the library would keep its lock
 }
 
 // damaged is why a log cannot be opened.

@@ -19,6 +19,8 @@ import (
 	"github.com/elasticcode/flow/internal/api/tables"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/connectors/broker"
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -46,6 +48,19 @@ type Boundary struct {
 	WrapObserver func(*raftstore.Group, raftstore.Observer) raftstore.Observer
 	// WrapMachine lets the world see what a group's log says; nil: it does not look.
 	WrapMachine func(messages.GroupID, raftstore.Machine) raftstore.Machine
+}
+
+// startCheck returns the check that a data directory must pass before its stores are opened for writing.
+func startCheck(p *Place, logs raftstore.Logs) func(state kv.View) error {
+	return func(state kv.View) error {
+		if plant.On(plant.StartUnchecked) {
+			return nil
+		}
+		if _, err := p.Directory.Met(); err != nil {
+			return err
+		}
+		return raftstore.Disk{Dir: p.Path, Logs: logs, State: state, Listed: p.Directory.Replicas()}.Check()
+	}
 }
 
 // maxReserve is kept free on a disk for calls that have been accepted: for their

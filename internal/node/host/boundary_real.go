@@ -35,16 +35,20 @@ func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
 		exit = func(error) { os.Exit(1) }
 		abort = func(err error) { shutdown.LogAndExit(logger, fmt.Errorf("%w%s", err, DiskAdvice(err, p.Path)), exit) }
 	}
-	kv, err := pebblekv.OpenWithAbort(filepath.Join(p.Path, "state"), logger, abort)
+	var logs raftstore.Logs = wallog.Logs{}
+	if c.LogStore == "bolt" {
+		logs = boltlog.Logs{}
+	}
+	dir := filepath.Join(p.Path, "state")
+	if err := pebblekv.Inspect(dir, startCheck(p, logs)); err != nil {
+		return Boundary{}, err
+	}
+	kv, err := pebblekv.OpenWithAbort(dir, logger, abort)
 	if err != nil {
 		return Boundary{}, err
 	}
 	kv.ExpectMisses(partition.IDIndexes()...)
 	kv.ExpectTombstones(partition.ActorIndexes)
-	var logs raftstore.Logs = wallog.Logs{}
-	if c.LogStore == "bolt" {
-		logs = boltlog.Logs{}
-	}
 	var network peer.Network = peer.TCP{}
 	if c.TestClock {
 		network = noPeers{network}

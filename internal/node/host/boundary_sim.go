@@ -3,6 +3,7 @@
 package host
 
 import (
+	"errors"
 	"log/slog"
 	"path/filepath"
 	"time"
@@ -23,6 +24,11 @@ func Open(c config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
 	}
 	if err != nil {
 		return Boundary{}, err
+	}
+	state := kv.Snapshot()
+	defer state.Close()
+	if err := startCheck(p, twin.Logs{})(state); err != nil {
+		return Boundary{}, errors.Join(err, kv.Close())
 	}
 	network := twin.Network{}
 	gossip, err := twin.NewGossip(network, p.Seat.Entry().Port+2)

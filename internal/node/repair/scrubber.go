@@ -150,7 +150,14 @@ func (s *Scrubber) checkSuspicion(ctx context.Context) {
 	switch {
 	case errors.Is(err, raftstore.ErrCorrupt):
 		s.Log.Error("this server's data is damaged", "event", "damage_found", "error", err)
-		err = s.Monitor.confirm(path, err)
+		if errors.Is(err, raftstore.ErrHealable) {
+			path, err = s.heal(ctx)
+		}
+		if err == nil {
+			err = s.Monitor.clear()
+		} else if errors.Is(err, raftstore.ErrCorrupt) {
+			err = s.Monitor.confirm(path, err)
+		}
 	case err == nil:
 		s.Log.Warn("a read found damage, but all files are intact now", "event", "damage_not_confirmed", "error", suspected.Reason)
 		err = s.Monitor.clear()
