@@ -6,6 +6,7 @@ const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers'); // a function may replace the global timers
 const pipe = require('./pipe.cjs');
 const { Call } = require('./call.cjs');
+const { Subprocesses } = require('./subprocesses.cjs');
 
 /** @typedef {import('./call.cjs').AnyCall} AnyCall */
 
@@ -35,9 +36,11 @@ class ConcurrentScheduler {
   /** Set once the module has loaded. @type {import('node:net').Socket | null} */
   socket = null;
 
-  /** @param {import('./runner.cjs').AnyRunner} runner */
-  constructor(runner) {
+  /** @param {import('./runner.cjs').AnyRunner} runner @param {InstanceType<typeof import('./ownership.cjs').Ownership>} ownership */
+  constructor(runner, ownership) {
     this.runner = runner;
+    this.ownership = ownership;
+    this.subprocesses = new Subprocesses(ownership);
     this.context = runner.strays.origin;
     this.requests = new pipe.Requests((type, seq, body) => this.handle(type, seq, body));
   }
@@ -93,10 +96,11 @@ class ConcurrentScheduler {
       pipe.writeBegun(begins, request.seq); // immediately, since the function may crash the process
       if (!begins) continue;
       if (this.isIdle()) runner.variables.reset();
+      const json = request.arguments;
       const call = new Call(runner, request);
       this.calls.set(call.seq, call);
-      runner.ownership?.sample(call);
-      const running = this.context.run(call.origin, run, call, request.arguments);
+      this.ownership.sample(call);
+      const running = runner.attempts.run(call, () => this.context.run(call.origin, () => runner.run(call, json)));
       if (running instanceof Promise) void running.then((answer) => this.respond(call, answer));
       else this.respond(call, running);
       if (running instanceof Promise || performance.now() > this.sliceEnd) break;
@@ -139,12 +143,14 @@ class ConcurrentScheduler {
     if (call.interruption || call.isFenced) {
       call.isFenced = true;
       this.interrupt(call); // stops what an uncaught error has left running
+      this.subprocesses.kill(call);
     }
     if (this.isExiting && this.isIdle()) exit(0);
   }
 
-  /** Aborts a call's signal, and its waits for other calls. The attempt ends when the function's promise settles. @param {AnyCall} call */
+  /** Aborts a call's signal, and its waits for other calls and subprocesses. The attempt ends when the function's promise settles. @param {AnyCall} call */
   interrupt(call) {
+    this.subprocesses.terminate(call);
     this.context.run(call.origin, () => call.interrupt());
     this.waits.get(call)?.forEach((reject) => reject(call.interruption));
   }
@@ -234,8 +240,5 @@ class ConcurrentScheduler {
     this.publishedAt = performance.now();
   }
 }
-
-/** @param {AnyCall} call @param {string} json */
-const run = (call, json) => call.runner.run(call, json);
 
 module.exports = { ConcurrentScheduler };

@@ -34,11 +34,12 @@ function bindCall(runner, code) {
   if (!call) return code;
   ownership?.check('bindCall()');
   const boundTo = originOf(runner, call);
+  const owner = boundTo.call; // a durable function has none
   const context = strays.origin.run({ ...boundTo, boundTo }, () => new AsyncResource('FlowBoundCall'));
   /** @this {unknown} @param {unknown[]} args */
   function bound(...args) {
     const run = () => code.apply(this, args);
-    return context.runInAsyncScope(ownership && boundTo.call ? () => ownership.run(call, run, true) : run);
+    return context.runInAsyncScope(ownership && owner ? () => ownership.run(owner, run, true) : run);
   }
   return Object.defineProperties(bound, { name: { value: code.name }, length: { value: code.length } });
 }

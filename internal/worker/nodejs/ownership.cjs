@@ -51,6 +51,11 @@ class Ownership {
     call.isTraced = this.traces.take(call.since);
   }
 
+  /** Traces every later call. */
+  traceAll() {
+    this.traces.limit = Infinity;
+  }
+
   /** Runs a call's own code. @param {Call} call @param {() => any} code @param {boolean} traces whether to await it in a frame that is named after the call */
   run(call, code, traces) {
     const outer = this.#starting;

@@ -5,6 +5,7 @@ const fs = require('node:fs');
 const { Socket } = require('node:net');
 
 const { exit } = process; // the runner replaces it
+const { writeSync } = fs; // the runner wraps it
 const REQUESTS = 3;
 const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
@@ -32,7 +33,7 @@ function pauseIfBusy(error) {
 function writeAll(fd, data, size = data.length) {
   for (let at = 0; at < size; ) {
     try {
-      at += fs.writeSync(fd, data, at, size - at);
+      at += writeSync(fd, data, at, size - at);
     } catch (error) {
       pauseIfBusy(error); // standard output may be non-blocking
     }

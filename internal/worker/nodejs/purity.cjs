@@ -2,7 +2,8 @@
 // Detects the asynchronous work of durable functions that a replay cannot repeat. This is not a
 // sandbox: it cannot see blocking I/O.
 
-const { createHook } = require('node:async_hooks');
+const { createHook, executionAsyncResource } = require('node:async_hooks');
+const { isLogging } = require('./loggers.cjs');
 
 /** Types of asynchronous resources, https://nodejs.org/api/async_hooks.html#type. */
 const FORBIDDEN = new Map([
@@ -13,15 +14,31 @@ const FORBIDDEN = new Map([
   ['WORKER', 'use threads'],
 ]);
 
-/** Starts watching. @param {() => InstanceType<typeof import('./execution.cjs').Execution> | undefined} current */
-function watch(current) {
+/** The ticks that loggers have scheduled. @type {WeakSet<object>} */
+const loggerTicks = new WeakSet();
+/** The durable calls in whose context a logger has started work. @type {WeakSet<object>} */
+const logged = new WeakSet();
+
+/** Reports whether the running code works for a logger. The function does not wait for that work, so it is allowed. @param {{running: boolean}} execution */
+function isForLogger(execution) {
+  // The callbacks of that work run between turns, and their stacks may not show the logger.
+  const isAllowed = (!execution.running && logged.has(execution)) || loggerTicks.has(executionAsyncResource()) || isLogging();
+  if (isAllowed) logged.add(execution);
+  return isAllowed;
+}
+
+/** Starts watching. @param {InstanceType<typeof import('./strays.cjs').Strays>['origin']} origins */
+function watch(origins) {
+  const current = () => origins.getStore()?.execution;
   createHook({
-    init(_, type) {
+    init(_, type, _trigger, resource) {
       const execution = type === 'PROMISE' ? undefined : current();
       if (!execution) return;
       const what = FORBIDDEN.get(type);
-      if (what) execution.forbid(what);
-      else if (type === 'TickObject') execution.ticked = true;
+      if (what && !isForLogger(execution)) execution.forbid(what);
+      if (type !== 'TickObject') return;
+      execution.ticked = true;
+      if (isForLogger(execution)) loggerTicks.add(resource);
     },
   }).enable();
 
@@ -29,8 +46,10 @@ function watch(current) {
   const { fetch } = globalThis;
   globalThis.fetch = (...args) => {
     const execution = current();
-    execution?.forbid('use the network');
-    return execution ? new Promise(() => {}) : fetch(...args);
+    if (!execution) return fetch(...args);
+    if (isForLogger(execution)) return origins.run(undefined, fetch, ...args);
+    execution.forbid('use the network');
+    return new Promise(() => {});
   };
 }
 

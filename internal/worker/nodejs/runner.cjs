@@ -8,12 +8,14 @@ const { decodeNumbersAsText } = require('elasticcode/lib/values.cjs');
 const lifecycle = require('elasticcode/lib/lifecycle.cjs');
 const worker = require('elasticcode/lib/worker.cjs');
 const pipe = require('./pipe.cjs');
+const { Attempts } = require('./attempts.cjs');
 const { Blobs } = require('./blobs.cjs');
 const { Exit } = require('./call.cjs');
 const { bindCall, thisCall } = require('./context.cjs');
 const { reportConversions } = require('./conversions.cjs');
 const { Inputs } = require('./inputs.cjs');
 const { Live } = require('./live.cjs');
+const { capturePino, isWinstonBacklog, usesWinston } = require('./loggers.cjs');
 const { capture } = require('./printing.cjs');
 const { markConsole, marked } = require('./marks.cjs');
 const { Module, NOTHING } = require('./module.cjs');
@@ -64,10 +66,11 @@ class Runner {
     this.inputs = new Inputs(hello.blobs, () => this.running());
     this.blobs = new Blobs(Boolean(hello.blobs));
     this.strays = new Strays();
+    this.attempts = new Attempts();
     /** @type {InstanceType<typeof import('./ownership.cjs').Ownership> | undefined} */
     this.ownership = hello.together ? new (require('./ownership.cjs').Ownership)(this.strays.origin, Boolean(hello.checked)) : undefined;
     /** @type {Scheduler} */
-    this.scheduler = hello.together ? new (require('./concurrent.cjs').ConcurrentScheduler)(this) : new (require('./serial.cjs').SerialScheduler)(this);
+    this.scheduler = this.ownership ? new (require('./concurrent.cjs').ConcurrentScheduler)(this, this.ownership) : new (require('./serial.cjs').SerialScheduler)(this);
     this.variables = new Variables(() => this.scheduler.current(), () => this.strays.origin.getStore()?.execution?.id);
     /** The plain function that was called last, and its receiver. @type {{name: string, found: [Function, any]} | undefined} */
     this.last = undefined;
@@ -77,6 +80,8 @@ class Runner {
     if (hello.log_marks) markConsole(this);
     capture(process.stdout, (data) => this.print(1, data));
     capture(process.stderr, (data) => this.print(2, data));
+    capturePino(this);
+    this.sharesWinston = false;
     reportConversions(this);
     this.connectPackage();
   }
@@ -108,7 +113,7 @@ class Runner {
   }
 
   async start() {
-    for (const hook of lifecycle.startHooks) await hook();
+    for (const hook of lifecycle.startHooks) await this.attempts.start(hook);
   }
 
   async load() {
@@ -117,6 +122,7 @@ class Runner {
     if (this.hello.manifest || this.hello.describe) this.hello.manifest = this.module.describe(this.hello.manifest);
     if (this.hello.relay) this.hello.manifest = await require('./fakes.cjs').installFakes(this.module, this.hello.relay, this.hello.manifest ?? '{}');
     await this.start();
+    this.sharesWinston = Boolean(this.hello.together) && usesWinston();
     this.variables.note();
     process.exit = /** @type {any} */ (
       (/** @type {number} */ code) => {
@@ -137,7 +143,7 @@ class Runner {
   /** @param {number} fd @param {Buffer} data */
   print(fd, data) {
     const call = this.running();
-    if (call) call.print(this.mark ? marked(this.mark, data) : data);
+    if (call && !(this.sharesWinston && isWinstonBacklog())) call.print(this.mark ? marked(this.mark, data) : data);
     else this.scheduler.printOutside(fd, data); // during import, or from code that outlived its call
   }
 

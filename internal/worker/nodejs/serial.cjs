@@ -95,7 +95,8 @@ class SerialScheduler {
       }
       this.runner.variables.reset();
       const call = (this.call = new Call(this.runner, request, this.aborts));
-      const running = this.runner.run(call, request.arguments);
+      const json = request.arguments;
+      const running = this.runner.attempts.run(call, () => this.runner.run(call, json));
       if (running instanceof Promise) return this.wait(call, running);
       begun = this.respond(call, running);
     }
