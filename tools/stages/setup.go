@@ -36,7 +36,7 @@ var setup = []stage{
 	{name: "kafka-env", programs: []string{"mvn", "java"}, key: `cat sim/*/testdata/kafka/pom.xml`, script: `
 		export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS-}"
 		mvn -q -B -f sim/*/testdata/kafka/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory="$1"`},
-	{name: "npm", programs: []string{"npm"}, script: `NODE_EXTRA_CA_CERTS=$NPM_CERTIFICATES make -s ui/node_modules sdk/typescript/node_modules sdk/typescript/vitest/node_modules`},
+	{name: "npm", programs: []string{"npm"}, script: `NODE_EXTRA_CA_CERTS=$NPM_CERTIFICATES make -s ui/node_modules sdk/typescript/node_modules sdk/typescript/vitest/node_modules sdk/conformance/libraries/nodejs/node_modules`},
 	{name: "browser", programs: []string{"chromium-headless-shell|chromium|chromium-browser|google-chrome"}, after: []string{"binaries", "npm"},
 		script: `cd ui; rm -rf node_modules/.test; npx tsc -p test`},
 

@@ -70,7 +70,7 @@ var stages = []stage{
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
 	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
 		each: `echo Cached Replayed Shared Concurrent DeclaredConcurrent Library; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
-	{name: "libraries", suite: check, about: "shared calls with real database, logging and tracing libraries", after: []string{"binaries", "libraries-env", "programs-env"},
+	{name: "libraries", suite: check, about: "shared calls with real database, logging and tracing libraries", after: []string{"binaries", "libraries-env", "programs-env", "npm"},
 		each:   `find sdk/conformance/libraries -maxdepth 1 -name 'test_*.py' -printf '%f\n'`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; cd sdk/conformance/libraries; PYTHONPATH=$ROOT/sdk/python/tests "$ROOT/bin/env/libraries/bin/python3" -m unittest -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
