@@ -130,7 +130,7 @@ func (r *Router) serversAt(ctx context.Context, to messages.NodeID, group messag
 	err := r.ask(ctx, to, kindServers, &messages.ServersRequest{Group: uint32(group)}, response)
 	var servers []Server
 	for _, s := range response.GetServers() {
-		servers = append(servers, Server{Node: messages.NodeID(s.GetNode()), Incarnation: s.GetIncarnation(), Voter: s.GetVoter(), CaughtUp: s.GetCaughtUp()})
+		servers = append(servers, Server{Node: messages.NodeID(s.GetNode()), Incarnation: s.GetIncarnation(), Voter: s.GetVoter(), CaughtUp: s.GetCaughtUp(), Mismatched: s.GetMismatched()})
 	}
 	return servers, err
 }

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -20,35 +22,61 @@ func (c compared) Servers() []Server {
 	return []Server{{Node: "n0"}, {Node: "n1"}, {Node: "n2"}}
 }
 
-// TestTheReplicaThatDiffersIsTold, be it the leader's, and no other.
-func TestTheReplicaThatDiffersIsTold(t *testing.T) {
+func (c compared) SetMismatched(nodes []messages.NodeID) { c.mismatched = nodes }
+
+// placedOn returns the placement of partition 1. Each digit is a voter, and the other nodes are nonvoters.
+func placedOn(voters string) func(context.Context) ([]*messages.GroupPlacement, error) {
+	p := &messages.GroupPlacement{Group: 1}
+	for _, digit := range "01234" {
+		p.Replicas = append(p.Replicas, &messages.Replica{Node: "n" + string(digit), Voter: strings.ContainsRune(voters, digit)})
+	}
+	return func(context.Context) ([]*messages.GroupPlacement, error) {
+		if voters == "" {
+			return nil, errInjected
+		}
+		return []*messages.GroupPlacement{p}, nil
+	}
+}
+
+func TestOnlyAQuorumOfThePlacementDeclaresDivergence(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		digests [3]uint64 // 0: it has not come so far
-		differs string
+		name              string
+		digests           [3]uint64 // 0 is unknown
+		leader, followers string    // the voters in their models
+		stops, mismatched string
 	}{
-		{"all agree", [3]uint64{5, 5, 5}, ""},
-		{"a follower differs", [3]uint64{5, 5, 6}, "n2"},
-		{"the leader differs", [3]uint64{6, 5, 5}, "n0"},
-		{"one against one: clients know the leader's", [3]uint64{6, 5, 0}, "n1"},
-		{"one that is behind says nothing", [3]uint64{5, 0, 5}, ""},
+		{"all agree", [3]uint64{5, 5, 5}, "012", "012", "", "[]"},
+		{"one is behind", [3]uint64{5, 0, 5}, "012", "012", "", "[]"},
+		{"a follower differs", [3]uint64{5, 5, 6}, "012", "012", "n2", "[n2]"},
+		{"the leader differs", [3]uint64{6, 5, 5}, "012", "012", "n0", "[n1 n2]"},
+		{"one against one", [3]uint64{6, 5, 0}, "012", "012", "", "[n1]"},
+		{"all differ", [3]uint64{5, 6, 7}, "012", "012", "", "[n1 n2]"},
+		{"two of five", [3]uint64{5, 5, 6}, "01234", "01234", "", "[n2]"},
+		{"a nonvoter is no witness", [3]uint64{5, 5, 6}, "023", "023", "", "[n2]"},
+		{"a nonvoter differs from the only voter", [3]uint64{5, 6, 0}, "0", "0", "n1", "[n1]"},
+		{"the leader has a false model", [3]uint64{6, 5, 5}, "0", "012", "", "[n1 n2]"},
+		{"the placement is unavailable", [3]uint64{5, 5, 6}, "", "012", "", "[n2]"},
 	} {
 		w := newWorld(t, 3, 0)
 		for i, id := range []messages.NodeID{"n0", "n1", "n2"} {
 			w.nodes[id].digest = c.digests[i]
+			w.nodes[id].router.config.Placements = func() ([]*messages.GroupPlacement, error) { return placedOn(c.followers)(t.Context()) }
 		}
 		leader := compared{w.nodes["n0"]}
-		NewCompare(CompareConfig{Self: "n0", Digest: leader.router.Digest, Logger: slog.New(slog.DiscardHandler),
-			Groups: func() map[messages.GroupID]Compared { return map[messages.GroupID]Compared{1: leader} }}).look(t.Context())
+		compare := NewCompare(CompareConfig{Self: "n0", Digest: leader.router.Digest, Placements: placedOn(c.leader), Logger: slog.New(slog.DiscardHandler),
+			Groups: func() map[messages.GroupID]Compared { return map[messages.GroupID]Compared{1: leader} }})
+		compare.look(t.Context())
+		equal(t, c.name+": mismatched", fmt.Sprint(leader.mismatched), c.mismatched)
 		for id, n := range w.nodes {
-			if n.differs != (string(id) == c.differs) {
-				t.Errorf("%s: %s was told that it differs: %v", c.name, id, n.differs)
-			}
+			equal(t, c.name+": stopped "+string(id), n.differs, string(id) == c.stops)
+			n.digest = 5
 		}
+		compare.look(t.Context())
+		equal(t, c.name+": mismatched after a repair", len(leader.mismatched), 0)
 	}
 }
 
-func TestOnlyTheLeaderComparesAndOnlyOncePerIndex(t *testing.T) {
+func TestOnlyTheLeaderComparesAndRepeatsOnlyAfterAMismatch(t *testing.T) {
 	for name, test := range map[string]struct {
 		leader      messages.NodeID
 		own, others uint64 // digests; 0 is unknown
@@ -56,7 +84,7 @@ func TestOnlyTheLeaderComparesAndOnlyOncePerIndex(t *testing.T) {
 		differs     bool
 	}{
 		"all agree":              {"n0", 5, 5, 2, false},
-		"the leader differs":     {"n0", 6, 5, 2, true},
+		"the leader differs":     {"n0", 6, 5, 4, true},
 		"the others are behind":  {"n0", 5, 0, 2, false},
 		"a follower":             {"n1", 5, 5, 0, false},
 		"without its own digest": {"n0", 0, 5, 0, false},
@@ -65,9 +93,9 @@ func TestOnlyTheLeaderComparesAndOnlyOncePerIndex(t *testing.T) {
 			n := newWorld(t, 3, 0).nodes["n0"]
 			n.w.leader, n.digest = test.leader, test.own
 			var requests atomic.Int32
-			NewCompare(CompareConfig{Self: "n0", Logger: slog.New(slog.DiscardHandler),
+			NewCompare(CompareConfig{Self: "n0", Placements: placedOn("012"), Logger: slog.New(slog.DiscardHandler),
 				Groups: func() map[messages.GroupID]Compared { return map[messages.GroupID]Compared{1: compared{n}} },
-				Digest: func(context.Context, messages.NodeID, messages.GroupID, uint64, *uint64) (uint64, bool) {
+				Digest: func(context.Context, messages.NodeID, messages.GroupID, uint64, *Verdict) (uint64, bool) {
 					requests.Add(1)
 					return test.others, test.others != 0
 				},

@@ -36,14 +36,16 @@ type world struct {
 
 // fakeNode is a node's replica, router, waiters and peers in one.
 type fakeNode struct {
-	w        *world
-	id       messages.NodeID
-	replica  bool
-	digest   uint64 // of its replica's state; 0: not known
-	differs  bool   // it was told so
-	router   *Router
-	handlers map[peer.Kind]peer.Handler
-	together map[peer.Kind]peer.Together
+	w       *world
+	id      messages.NodeID
+	replica bool
+	digest  uint64 // of its replica's state; 0: not known
+	differs bool   // it was told so
+
+	mismatched []messages.NodeID
+	router     *Router
+	handlers   map[peer.Kind]peer.Handler
+	together   map[peer.Kind]peer.Together
 }
 
 func newWorld(t *testing.T, replicas int, others int) *world {

@@ -133,7 +133,13 @@ func (r *Router) hostedHere(group messages.GroupID) *messages.HostedResponse {
 	if !open {
 		return &messages.HostedResponse{}
 	}
-	return &messages.HostedResponse{Open: true, Incarnation: g.Incarnation(), Current: g.Current()}
+	hosted := &messages.HostedResponse{Open: true, Incarnation: g.Incarnation(), Current: g.Current()}
+	for _, s := range g.Servers() {
+		if s.Voter {
+			hosted.Voters++
+		}
+	}
+	return hosted
 }
 
 // Handlers registers what answers a kind of request.
@@ -169,7 +175,7 @@ func (r *Router) RegisterHandlers(h Handlers) {
 		servers, err := r.serversHere(ctx, messages.GroupID(q.GetGroup()))
 		response := new(messages.ServersResponse)
 		for _, s := range servers {
-			response.Servers = append(response.Servers, &messages.Server{Node: string(s.Node), Incarnation: s.Incarnation, Voter: s.Voter, CaughtUp: s.CaughtUp})
+			response.Servers = append(response.Servers, &messages.Server{Node: string(s.Node), Incarnation: s.Incarnation, Voter: s.Voter, CaughtUp: s.CaughtUp, Mismatched: s.Mismatched})
 		}
 		return response, err
 	})

@@ -36,6 +36,7 @@ type Server struct {
 	Incarnation uint64
 	Voter       bool
 	CaughtUp    bool // its log has all but what the leader's got in the last seconds
+	Mismatched  bool // its digest differed from the leader's at the last comparison
 }
 
 // Local gives the groups that have a replica on this node.

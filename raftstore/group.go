@@ -23,8 +23,11 @@ type GroupConfig struct {
 	// Bootstrap makes this replica the group's first member, if the group has
 	// none yet. It may stay set afterwards.
 	Bootstrap bool
-	Machine   Machine
-	Observer  Observer // nil: nobody listens
+	// MayBootstrap is called before an empty replica bootstraps its group. If it returns an error, the
+	// replica is not opened. It can be nil.
+	MayBootstrap func() error
+	Machine      Machine
+	Observer     Observer // nil: nobody listens
 	// Committed hears, while this replica leads, how long each entry took from its
 	// proposal until it was committed and applied. It must not block. nil: nobody listens.
 	Committed func(time.Duration)

@@ -33,7 +33,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		return nil, errors.Join(err, g.closeStores())
 	}
 	if c.Bootstrap {
-		if err := g.bootstrap(); err != nil {
+		if err := g.bootstrap(c.MayBootstrap); err != nil {
 			return nil, errors.Join(err, g.closeStores())
 		}
 	}

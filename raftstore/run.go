@@ -192,7 +192,7 @@ func (g *Group) snapshotWith(r *raft.Raft, t *truncation, trailing uint64) error
 
 // bootstrap makes a group of this replica alone, if there is nothing yet. It
 // may be repeated after a crash at any point, which raft's own may not.
-func (g *Group) bootstrap() error {
+func (g *Group) bootstrap(allowed func() error) error {
 	last, err := g.guard.LastIndex()
 	if err != nil || last > 0 || g.snapshots.marker.Load().index > 0 || g.applier.at().applied > 0 {
 		return err
@@ -203,6 +203,11 @@ func (g *Group) bootstrap() error {
 	}
 	if term > 1 {
 		return nil // others have been heard: the group exists
+	}
+	if allowed != nil {
+		if err := allowed(); err != nil {
+			return err
+		}
 	}
 	if err := g.guard.stable.SetUint64([]byte("CurrentTerm"), 1); err != nil {
 		return err

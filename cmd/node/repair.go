@@ -26,7 +26,8 @@ the old data when it has caught up. If the disk is too small for both copies and
 are healthy, it deletes the old data first. The data of another network is moved to DIR/foreign, and
 is never deleted.
 
-The server refuses the repair if the other servers have no quorum without it.
+The server refuses the repair if the other servers have no quorum without it. A running server
+first waits for other repairs and replacements, and for the other servers to verify their files.
 
 Flags:
 `
@@ -66,6 +67,7 @@ func requestRepair(dir, join string) (outcome string, err error) {
 	if err := ownerOf(dir).chown(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", err
 	}
+	request.OnWait = func(obstacle string) { fmt.Fprintln(os.Stderr, "waiting, because "+obstacle) }
 	const started = "the repair has started; `flowcli doctor` shows when the server has caught up\n"
 	switch reply, err := request.Await(context.Background(), dir); {
 	case errors.Is(err, repair.ErrNoServer):
@@ -74,6 +76,8 @@ func requestRepair(dir, join string) (outcome string, err error) {
 		return "", err
 	case reply.Refusal != "":
 		return "", errors.New("the server refused the repair: " + reply.Refusal)
+	case reply.Waiting != "":
+		return "the repair has not started yet, because " + reply.Obstacle + "\nthe server keeps the request, and logs its decision; to cancel it, delete " + path, nil
 	case reply.Foreign:
 		return started + "the old data may belong to another network, so it stays in " + reply.OldFiles + " until you delete it", nil
 	case reply.OldFiles == "":

@@ -12,6 +12,9 @@ import (
 type apiBlobs struct{ node *Node }
 
 func (b apiBlobs) Put(ctx context.Context, group messages.GroupID, from io.Reader, size uint64) (messages.Reference, func(), error) {
+	if err := b.node.formation.Await(ctx); err != nil {
+		return messages.Reference{}, nil, err
+	}
 	return b.node.blobs.Put(ctx, group, from, size)
 }
 

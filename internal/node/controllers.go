@@ -37,7 +37,7 @@ func (n *Node) live() {
 		align: cluster.NewAlign(cluster.AlignConfig{Self: n.self.Node, Groups: n.configurations, Placements: n.model.Placements, Router: n.router, Unfit: monitor.Unfit, Relieve: planner.TransferLeadership, Logger: n.log}),
 		host: cluster.NewHost(cluster.HostConfig{Self: n.self.Node, Opened: n.replicas.Incarnations, Placements: n.duePlacements, Router: n.router,
 			Open: n.openAssigned, Remove: replicaOpener{n}.remove, Logger: n.log}),
-		compare: cluster.NewCompare(cluster.CompareConfig{Self: n.self.Node, Groups: n.replicas.Compared, Digest: n.router.Digest, Logger: n.log}),
+		compare: cluster.NewCompare(cluster.CompareConfig{Self: n.self.Node, Groups: n.replicas.Compared, Digest: n.router.Digest, Placements: n.router.FetchPlacements, Logger: n.log}),
 		watch: cluster.NewWatch(cluster.WatchConfig{NetworkID: n.self.Network(), Leads: n.replicas.LeadsMeta, Members: n.gossip.Members, Nodes: n.model.KnownNodes,
 			Placements: n.model.Placements, Next: planner.Next, Placed: planner.LogPlaced, Raise: planner.NextLevel, Router: n.router, Probe: n.peers.Probe, Self: n.self.Node, Now: n.boundary.Now, Logger: n.log}),
 	}
@@ -82,6 +82,8 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		n.knocker,
 		n.scrubber,
 		repairLoop{n},
+		n.health.Verifier,
+		n.formation,
 	}
 }
 

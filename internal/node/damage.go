@@ -114,7 +114,7 @@ func (n *Node) openRepair() {
 	}
 	n.scrubber = &repair.Scrubber{Monitor: n.damage, Files: n.scrubbedFiles, Opened: n.allOpen, Delay: n.config.ScrubDelay, Log: n.log}
 	n.metrics.ReportDamage(n.scrubber.Verified, n.damage.Suspected)
-	n.health = &repair.HealthService{Model: n.model, Monitor: n.damage, Unsafe: n.mayLackEntries, Probe: n.stalls.ServeProbe}
+	n.health = &repair.HealthService{Self: n.self.Node, Verifier: repair.NewVerifier(n.scrubber), Model: n.model, Monitor: n.damage, Unsafe: n.mayLackEntries, Probe: n.stalls.ServeProbe}
 	n.peers.Handle(repair.KindHealth, n.health.Serve)
 }
 
@@ -146,6 +146,11 @@ func (l repairLoop) Run(ctx context.Context) {
 		Replicas: n.replicas, Router: n.router, Log: n.log}
 	r := n.newRepairer(n.boundary)
 	r.Condition, r.Settle, r.Addresses = n.damage.Condition, finisher.Settle, n.members.Seeds
+	r.Conflict = func(m *messages.BeginRepair) string {
+		now := n.boundary.Now().UnixMicro()
+		obstacle, _ := replica.Read(n.model, func(v kv.View) string { return model.RepairObstacle(v, m, now) }) // the leader checks again
+		return obstacle
+	}
 	r.Secret = func() (*trust.Secret, error) {
 		if n.identity == nil {
 			return nil, nil

@@ -81,6 +81,9 @@ func (n *Node) found() error {
 	if err != nil || id == "" {
 		return fmt.Errorf("cannot bootstrap a network: %v %v", reply.GetError().Err(), err)
 	}
+	if err := n.formation.Begin(n.stopping, n.level); err != nil {
+		return fmt.Errorf("cannot bootstrap a network: %w", err)
+	}
 	n.log.Info("bootstrapped a network", "network", id)
 	if mayHaveLostItsDisk(n.config) {
 		n.door.Founded()

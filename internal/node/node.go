@@ -31,6 +31,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/eventlog"
+	"github.com/elasticcode/flow/internal/node/formation"
 	"github.com/elasticcode/flow/internal/node/host"
 	"github.com/elasticcode/flow/internal/node/knock"
 	"github.com/elasticcode/flow/internal/node/membership"
@@ -85,6 +86,7 @@ type Node struct {
 	api       *api.API
 	metrics   *metrics.Server
 	rollback  *rollback.Guard
+	formation *formation.Gate
 
 	demand     *controller.Demand
 	accessMode *controller.AccessMode
@@ -314,9 +316,11 @@ func (n *Node) createServices() {
 	n.createControllers()
 	n.createKnocking()
 	n.openRepair()
+	n.formation = &formation.Gate{Self: n.self, Expect: n.config.Expect, Model: n.model, Replicas: n.replicas, Members: n.members,
+		Router: n.router, Log: n.log}
 	n.status = &status.Reporter{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Gossip: n.gossip,
 		Peers: n.peers, Router: n.router, BackupStatus: n.continuous.Status, Query: n.query, Removed: n.removed,
-		Stopping: n.stopping, Foreign: n.foreignServers, Damaged: n.damagedServers, LostSecret: n.secretLoss}
+		Stopping: n.stopping, Foreign: n.foreignServers, Damaged: n.damagedServers, Forming: n.formation.Problem, LostSecret: n.secretLoss}
 }
 
 // openWork opens what runs code: sources, workers, actors.

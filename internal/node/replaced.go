@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -10,10 +11,12 @@ import (
 )
 
 // fencedCluster is the API's route to the groups. It refuses new work in a replaced network, where that
-// work would never run. Reads and administration stay possible.
+// work would never run. Reads and administration stay possible. It also holds all writes while the
+// network is forming.
 type fencedCluster struct {
 	api.Cluster
-	replacedBy func() string
+	replacedBy  func() string
+	awaitFormed func(context.Context) error
 }
 
 // refusal is of kind Unavailable, so that clients try their other addresses and webhooks are sent again.
@@ -26,6 +29,9 @@ func (c fencedCluster) refusal() error {
 }
 
 func (c fencedCluster) Propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
+	if err := c.awaitFormed(ctx); err != nil {
+		return nil, nil, err
+	}
 	switch m.(type) {
 	case *messages.Enqueue, *messages.EnqueueBatch, *messages.EnqueueLane, *messages.Publish, *messages.StartWorkflow, *messages.RerunCall, *messages.RewindCall,
 		*messages.RedriveDead, *messages.Backfill, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.SetState, *messages.ImportActors:
@@ -37,14 +43,14 @@ func (c fencedCluster) Propose(ctx context.Context, group messages.GroupID, m pr
 }
 
 func (c fencedCluster) Call(ctx context.Context, m *messages.Enqueue) (*messages.CallResponse, error) {
-	if err := c.refusal(); err != nil {
+	if err := cmp.Or(c.awaitFormed(ctx), c.refusal()); err != nil {
 		return new(messages.CallResponse), err
 	}
 	return c.Cluster.Call(ctx, m)
 }
 
 func (c fencedCluster) Calls(ctx context.Context, all []*messages.Enqueue, notify func(int, *messages.CallResponse, error)) {
-	err := c.refusal()
+	err := cmp.Or(c.awaitFormed(ctx), c.refusal())
 	if err == nil {
 		c.Cluster.Calls(ctx, all, notify)
 		return

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -39,6 +40,7 @@ func (r replicaOpener) openDue(id messages.GroupID, due *messages.Replica) error
 	machine := &partition.Machine{Group: id, Supports: r.node.info.GetFeatureLevel()}
 	c.Machine, c.DropCache = r.told(id, replica.OutboxTracker{Machine: machine}), machine.DropCache
 	c.RecordsGaps = partition.RecordsGaps
+	c.MayBootstrap = func() error { return r.node.confirmNew(r.node.stopping, id, due) }
 	return r.add(c, &partitionObserver{node: r.node})
 }
 
@@ -203,20 +205,37 @@ func (r replicaOpener) failure() (err error) {
 	return err
 }
 
-// confirmTimeout limits how long openAssigned waits for the meta group's leader.
+// confirmTimeout limits how long confirmNew waits for the meta group's leader.
 const confirmTimeout = time.Second
 
-// openAssigned opens a replica that this node's model assigns to it. After a restart, that model can
-// be out of date and assign a replica that has since been moved and erased. Creating it again would
-// bootstrap a second group if it was the founder. So the meta group's leader must confirm each new
-// replica of a partition.
+// openAssigned opens a replica that this node's model assigns to it.
 func (n *Node) openAssigned(ctx context.Context, group messages.GroupID, due *messages.Replica) error {
 	held, err := n.store.Groups()
 	if err != nil {
 		return err
 	}
-	if group == messages.Meta || slices.Contains(held, raftstore.Replica{ID: group, Incarnation: due.Incarnation}) {
-		return n.openDue(ctx, group, due)
+	if !slices.Contains(held, raftstore.Replica{ID: group, Incarnation: due.Incarnation}) {
+		if err := n.confirmNew(ctx, group, due); err != nil {
+			if errors.Is(err, raftstore.ErrLostState) {
+				n.fail(err)
+			}
+			return err
+		}
+	}
+	return n.openDue(ctx, group, due)
+}
+
+// confirmNew returns an error unless a member of a network may start a replica without data. An empty
+// founder would bootstrap a second group. This node's model and files can both be out of date, so
+// the meta group's leader must confirm that the replica is still assigned, and that its group is new.
+func (n *Node) confirmNew(ctx context.Context, group messages.GroupID, due *messages.Replica) error {
+	var lost error
+	if due.Founder && !plant.On(plant.FounderBootstraps) {
+		dir := filepath.Join(n.place.Path, "groups", fmt.Sprintf("%d-%d", group, due.Incarnation))
+		lost = fmt.Errorf("%s is missing or empty, although this server has bootstrapped %s: %w", dir, group.Name(), raftstore.ErrLostState)
+	}
+	if group == messages.Meta { // it is older than the network's ID
+		return lost
 	}
 	limited, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -229,7 +248,10 @@ func (n *Node) openAssigned(ctx context.Context, group messages.GroupID, due *me
 	}) {
 		return errors.New("this node no longer needs to store this data, because the replica has been reassigned")
 	}
-	return n.openDue(ctx, group, due)
+	if len(latest[group].Replicas) > 1 { // replicas are added only to a group that has a leader
+		return lost
+	}
+	return nil
 }
 
 // openDue opens a replica that is due here. A disk that has lost what the

@@ -3,6 +3,7 @@ package repair
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -28,6 +29,10 @@ type report struct {
 	Boot                           uint64
 	Name, Reason, Obstacle, Advice string
 	Parked                         bool
+
+	// The servers in Verifiers must verify their files, once for each value of Repair.
+	Repair    string
+	Verifiers []messages.NodeID
 }
 
 // health is a server's view of itself.
@@ -36,16 +41,23 @@ type health struct {
 	Damaged bool
 	Slow    bool // it has failed the disk probe
 
+	// Earlier releases set none of these fields.
+	Repairing  bool // it is the old or the new ID of a running repair
+	Verifying  bool // the requested verification has not completed
+	Unreadable bool // that verification has failed with an I/O error
+
 	Level uint32                     // of the network; 0 in the response of an earlier release
 	Names map[messages.NodeID]string // of all servers
 }
 
 // HealthService responds to the servers that consider a repair, and stores their reports.
 type HealthService struct {
-	Model   *replica.Model
-	Monitor *Monitor
-	Unsafe  func() string // why this server's logs may lack entries that it has acknowledged, or ""
-	Probe   func(context.Context, messages.NodeID, []byte) ([]byte, error)
+	Self     messages.NodeID
+	Verifier *Verifier
+	Model    *replica.Model
+	Monitor  *Monitor
+	Unsafe   func() string // why this server's logs may lack entries that it has acknowledged, or ""
+	Probe    func(context.Context, messages.NodeID, []byte) ([]byte, error)
 
 	mu      sync.Mutex
 	reports map[string]receivedReport // by name
@@ -63,9 +75,15 @@ func (s *HealthService) Serve(ctx context.Context, from messages.NodeID, body []
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, messages.Errorf(messages.Invalid, "read the damage report of node", string(from), "%v", err)
 	}
-	h := health{Unsafe: s.Unsafe(), Damaged: s.Monitor.Suspected(), Names: map[messages.NodeID]string{}}
+	h := health{Names: map[messages.NodeID]string{}}
+	if slices.Contains(r.Verifiers, s.Self) {
+		err := s.Verifier.verify(ctx, r.Repair)
+		h.Verifying = errors.Is(err, errVerifying)
+		h.Unreadable = err != nil && !h.Verifying
+	}
+	h.Unsafe, h.Damaged = s.Unsafe(), s.Monitor.Suspected() // after the verification, which can find damage
 	_, err := replica.Read(s.Model, func(v kv.View) any {
-		h.Level = model.FeatureLevel(v)
+		h.Level, h.Repairing = model.FeatureLevel(v), model.Repairing(v, s.Self)
 		for _, o := range model.Servers(v) {
 			if h.Names[messages.NodeID(o.Id)] = o.Name; o.Name == r.Name && r.Reason != "" {
 				s.store(r, o.Id)

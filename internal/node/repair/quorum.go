@@ -21,8 +21,10 @@ const (
 	healthyQuorum
 )
 
-// prove returns the weakest proof of all groups, and the problems of the voters that weaken it.
-func (s survey) prove(self messages.NodeID, groups [][]cluster.Server) (p proof, problems string) {
+// prove returns the weakest proof of all groups, and the problems of the voters that weaken it. A voter
+// under repair may be about to give up its vote, so a running server never counts it. A parked server
+// has no vote to lose, and counts it as damaged.
+func (s survey) prove(self messages.NodeID, parked bool, groups [][]cluster.Server) (p proof, problems string) {
 	p, found := healthyQuorum, map[string]bool{}
 	for _, members := range groups {
 		var voters, complete, undamaged, healthy int
@@ -35,8 +37,8 @@ func (s survey) prove(self messages.NodeID, groups [][]cluster.Server) (p proof,
 				continue
 			}
 			h, responded := s.health[m.Node]
-			if responded && m.CaughtUp && h.Unsafe == "" {
-				if complete++; !h.Damaged {
+			if responded && m.CaughtUp && h.Unsafe == "" && (parked || !h.Repairing) {
+				if complete++; !h.Damaged && !h.Repairing && !h.Unreadable && !h.Verifying {
 					undamaged++
 				}
 			}
@@ -74,10 +76,26 @@ func voterProblem(h health, responded, caughtUp bool) string {
 		return "has not caught up"
 	case h.Damaged:
 		return "is damaged too"
+	case h.Repairing:
+		return "is being repaired"
+	case h.Unreadable:
+		return "cannot read its files"
+	case h.Verifying:
+		return "is verifying its files"
 	case h.Slow:
 		return "has a slow disk"
 	}
 	return ""
+}
+
+// otherVoters returns the voters of some groups, each once and without self.
+func otherVoters(self messages.NodeID, groups [][]cluster.Server) (voters []messages.NodeID) {
+	for _, m := range slices.Concat(groups...) {
+		if m.Voter && m.Node != self && !slices.Contains(voters, m.Node) {
+			voters = append(voters, m.Node)
+		}
+	}
+	return voters
 }
 
 // missing describes the other servers that have not responded.
@@ -95,3 +113,8 @@ func (s survey) missing(self messages.NodeID) (problems []string) {
 type noQuorumError string
 
 func (e noQuorumError) Error() string { return "the other servers have no quorum: " + string(e) }
+
+// conflictError is an obstacle in the model, such as another repair. A manual repair waits for it to end.
+type conflictError string
+
+func (e conflictError) Error() string { return string(e) }

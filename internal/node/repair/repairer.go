@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -46,6 +47,8 @@ type Repairer struct {
 	Addresses func() []string               // gossip addresses of other servers
 	Room      func() int64                  // free bytes above the disk's reserve
 
+	// Conflict returns why the local model would refuse a repair, or "". It is nil on a parked server.
+	Conflict func(*messages.BeginRepair) string
 	// Settle is called while nothing else is due, until it returns true. It can be nil.
 	Settle func(context.Context) bool
 	// Explain receives each new reason why the repair is not automatic. It can be nil.
@@ -54,6 +57,7 @@ type Repairer struct {
 
 	linkID           messages.NodeID
 	obstacle, advice string
+	waiting          Reply // the last one that was written for a waiting request
 }
 
 // Run returns true once it has stored a Plan. The server must then restart. It returns false if ctx ends.
@@ -64,6 +68,9 @@ func (r *Repairer) Run(ctx context.Context) (planned bool) {
 		switch request, c := r.readRequest(), r.Condition(); {
 		case request != nil:
 			planned, settled = r.serve(ctx, request), r.Settle == nil
+			if !planned && !settled { // two servers must not wait for each other's earlier repairs
+				r.Settle(ctx)
+			}
 		case c != nil:
 			planned, pause = r.attempt(ctx, c), retryInterval
 		case !settled:
@@ -87,11 +94,15 @@ func (r *Repairer) readRequest() *Request {
 	return request
 }
 
-// serve performs or refuses an operator's request.
+// serve performs or refuses an operator's request, or leaves it for the next call.
 func (r *Repairer) serve(ctx context.Context, request *Request) (planned bool) {
 	plan, err := r.manual(ctx, request)
 	for i := 1; i < manualAttempts && errors.As(err, new(noQuorumError)) && wake.After(ctx, pollInterval); i++ {
 		plan, err = r.manual(ctx, request)
+	}
+	if errors.Is(err, errVerifying) || errors.As(err, new(conflictError)) {
+		r.postpone(request, err)
+		return false
 	}
 	if err == nil {
 		err = r.store(plan)
@@ -115,6 +126,19 @@ func (r *Repairer) serve(ctx context.Context, request *Request) (planned bool) {
 	return err == nil
 }
 
+// postpone tells the operator what a request waits for.
+func (r *Repairer) postpone(request *Request, obstacle error) {
+	reply := Reply{Waiting: request.ID, Obstacle: obstacle.Error()}
+	if reply == r.waiting {
+		return
+	}
+	r.waiting = reply
+	r.Log.Info("a repair request is waiting", "event", "repair_waiting", "obstacle", reply.Obstacle)
+	if err := writeRecord(r.Dir, replyFile, reply); err != nil {
+		r.Log.Warn("cannot respond to a repair request", "error", err)
+	}
+}
+
 func (r *Repairer) store(plan *Plan) error {
 	if err := writeRecord(r.Dir, planFile, plan); err != nil {
 		return fmt.Errorf("cannot store the repair's plan: %w", err)
@@ -135,6 +159,10 @@ func (r *Repairer) attempt(ctx context.Context, c *Condition) (planned bool) {
 		}
 	} else if manual := needsOperator(c); c.Cause == Foreign {
 		err = manual
+	}
+	if errors.Is(err, errVerifying) {
+		r.obstacle, r.advice = "", ""
+		return false
 	}
 	if err == nil || ctx.Err() != nil || err.Error() == r.obstacle {
 		return err == nil
@@ -201,13 +229,29 @@ func (r *Repairer) automatic(ctx context.Context, l *link, c *Condition) (*Plan,
 	case plan.Old != r.Self.Node:
 		return nil, errors.New("the server was removed or replaced")
 	case p == weakQuorum:
-		return nil, errors.New("too few other servers are healthy: " + problems)
+		return nil, tooFewHealthy(problems)
 	case s.level < messages.LevelRepair:
 		return nil, fmt.Errorf("automatic repairs need feature level %d", messages.LevelRepair)
 	case !r.fits():
 		return nil, errors.New("the disk has no space for a second copy of the data")
 	}
-	return plan, begin(ctx, l, plan, false)
+	if r.Parked { // it has no vote to lose, and keeps its old files
+		return plan, r.begin(ctx, l, plan, false)
+	}
+	if err := r.conflict(plan, false); err != nil { // before the other servers read all their files
+		return nil, err
+	}
+	switch p, problems, err := r.proveVerified(ctx, l, plan.Old, string(r.linkID)); {
+	case err != nil:
+		return nil, err
+	case p != healthyQuorum:
+		return nil, tooFewHealthy(problems)
+	}
+	return plan, r.begin(ctx, l, plan, false)
+}
+
+func tooFewHealthy(problems string) error {
+	return errors.New("too few other servers are healthy: " + problems)
 }
 
 // manual returns a plan unless the server's data may be needed.
@@ -225,15 +269,23 @@ func (r *Repairer) manual(ctx context.Context, request *Request) (*Plan, error) 
 	if plan.Foreign { // nothing is deleted, and the other network does not depend on these files
 		return plan, nil
 	}
+	if err := r.conflict(plan, true); err != nil {
+		return nil, err
+	}
 	p, problems := r.prove(ctx, l, s, plan.Old)
 	if p == noQuorum {
 		return nil, noQuorumError(problems)
 	}
-	plan.Discard = p == healthyQuorum && !r.fits()
+	if fits := r.fits(); !r.Parked || !fits {
+		if p, _, err = r.proveVerified(ctx, l, plan.Old, request.ID); err != nil {
+			return nil, err
+		}
+		plan.Discard = p == healthyQuorum && !fits
+	}
 	if s.level < messages.LevelRepair || plan.Old == "" {
 		return plan, nil
 	}
-	return plan, begin(ctx, l, plan, true)
+	return plan, r.begin(ctx, l, plan, true)
 }
 
 func (r *Repairer) fits() bool { return r.Room() >= int64(dataSize(r.Dir)) }
@@ -243,13 +295,51 @@ func (r *Repairer) prove(ctx context.Context, l *link, s survey, self messages.N
 	if err != nil {
 		return noQuorum, cmp.Or(strings.Join(s.missing(self), ", "), err.Error())
 	}
-	return s.prove(self, groups)
+	return s.prove(self, r.Parked, groups)
 }
 
-func begin(ctx context.Context, l *link, plan *Plan, manual bool) error {
-	err := replica.Record(ctx, l.router, &messages.BeginRepair{Node: string(plan.Old), Successor: string(plan.Successor), Manual: manual})
+// proveVerified is prove after the voters have read all their files, which they do once for each value of
+// repair. Damage that they have not noticed could otherwise stop them when this server has no vote left.
+// It returns errVerifying while the proof can still improve, and a noQuorumError instead of noQuorum.
+func (r *Repairer) proveVerified(ctx context.Context, l *link, self messages.NodeID, repair string) (p proof, problems string, err error) {
+	groups, err := l.groupsOf(ctx, self)
+	if err != nil {
+		return noQuorum, "", noQuorumError(err.Error())
+	}
+	request := r.report(r.Condition())
+	if !plant.On(plant.VotersUnverified) {
+		request.Repair, request.Verifiers = repair, otherVoters(self, groups)
+	}
+	s := l.survey(ctx, request)
+	switch p, problems = s.prove(self, r.Parked, groups); {
+	case p == healthyQuorum:
+	case slices.ContainsFunc(request.Verifiers, func(id messages.NodeID) bool { return s.health[id].Verifying }):
+		err = errVerifying
+	case p == noQuorum:
+		err = noQuorumError(problems)
+	}
+	return p, problems, err
+}
+
+func (r *Repairer) command(plan *Plan, manual bool) *messages.BeginRepair {
+	return &messages.BeginRepair{Node: string(plan.Old), Successor: string(plan.Successor), Manual: manual, Running: !r.Parked}
+}
+
+// conflict predicts the refusal of begin.
+func (r *Repairer) conflict(plan *Plan, manual bool) error {
+	if r.Conflict == nil {
+		return nil
+	}
+	if obstacle := r.Conflict(r.command(plan, manual)); obstacle != "" {
+		return conflictError(obstacle)
+	}
+	return nil
+}
+
+func (r *Repairer) begin(ctx context.Context, l *link, plan *Plan, manual bool) error {
+	err := replica.Record(ctx, l.router, r.command(plan, manual))
 	if errors.Is(err, messages.Conflict) {
-		return errors.New(messages.InfoOf(err).Reason)
+		return conflictError(messages.InfoOf(err).Reason)
 	}
 	return err
 }

@@ -26,6 +26,9 @@ const (
 type Request struct {
 	ID   string
 	Join string // an invitation, a gossip address, or ""
+
+	// OnWait is called by Await with each new reason why the request waits. It can be nil.
+	OnWait func(obstacle string) `json:"-"`
 }
 
 // Reply is the server's decision about a request.
@@ -34,6 +37,10 @@ type Reply struct {
 	Refusal  string // "" if the repair has begun
 	OldFiles string // the folder of the old files, or "" if they were deleted
 	Foreign  bool   // the old files are kept permanently
+
+	// Until the server has decided, it sets only these fields.
+	Waiting  string // the request's ID
+	Obstacle string
 }
 
 // ErrNoServer means that a request waits for the server's next start.
@@ -61,14 +68,20 @@ func Submit(dir, join string) (r Request, path string, err error) {
 // Requested reports whether a request is waiting.
 func Requested(dir string) bool { return exists(dir, requestFile) }
 
-// Await returns the server's reply, or ErrNoServer.
+// Await returns the server's reply, or ErrNoServer. After replyTimeout, that reply can still be Waiting.
 func (r Request) Await(ctx context.Context, dir string) (Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
+	obstacle := ""
 	for check := time.Now().Add(absentAfter); wake.After(ctx, replyPoll); {
 		var reply Reply
 		if _, err := readRecord(dir, replyFile, &reply); err == nil && reply.ID == r.ID {
 			return reply, remove(dir, replyFile)
+		}
+		if reply.Waiting == r.ID && reply.Obstacle != obstacle {
+			if obstacle = reply.Obstacle; r.OnWait != nil {
+				r.OnWait(obstacle)
+			}
 		}
 		if time.Now().Before(check) {
 			continue
@@ -81,6 +94,9 @@ func (r Request) Await(ctx context.Context, dir string) (Reply, error) {
 			lock.Close()
 			return Reply{}, ErrNoServer
 		}
+	}
+	if obstacle != "" {
+		return Reply{Waiting: r.ID, Obstacle: obstacle}, nil
 	}
 	return Reply{}, fmt.Errorf("the server has not responded; check its log. The request remains until you delete %s", filepath.Join(dir, requestFile))
 }

@@ -4,7 +4,9 @@ package replica
 
 import (
 	"context"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/elasticcode/flow/actors/leader"
 	"github.com/elasticcode/flow/cluster"
@@ -29,14 +31,20 @@ type Replica struct {
 	SinkTask   *LeaderTask
 	Sources    *ingest.Runner
 	SourceTask *LeaderTask
+
+	mismatched atomic.Value // []messages.NodeID
 }
+
+// SetMismatched implements cluster.Compared.
+func (r *Replica) SetMismatched(nodes []messages.NodeID) { r.mismatched.Store(nodes) }
 
 // Servers are the group's members as its leader sees them.
 func (r *Replica) Servers() []cluster.Server {
 	var servers []cluster.Server
+	mismatched, _ := r.mismatched.Load().([]messages.NodeID)
 	for _, m := range r.Members() {
 		servers = append(servers, cluster.Server{Node: m.Node, Incarnation: m.Incarnation, Voter: m.Voter,
-			CaughtUp: r.CaughtUp(m.Node, m.Incarnation)})
+			CaughtUp: r.CaughtUp(m.Node, m.Incarnation), Mismatched: slices.Contains(mismatched, m.Node)})
 	}
 	return servers
 }

@@ -43,6 +43,7 @@ func (rp *Reporter) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	info.DamagedServers = rp.Damaged(info.Nodes)
 	rp.addBlockedNodes(ctx, info)
 	info.ForeignServers = rp.Foreign()
+	info.Forming = rp.Forming()
 	info.Backup = rp.BackupStatus(ctx)
 	info.BackupAt = max(info.BackupAt, info.Backup.GetPosition())
 	groups := rp.groups(ctx, due)
@@ -93,6 +94,9 @@ func (rp *Reporter) groupInfo(ctx context.Context, g group, name func(messages.N
 	for _, s := range g.servers {
 		if !s.CaughtUp {
 			info.Lagging = append(info.Lagging, name(s.Node))
+		}
+		if s.Mismatched {
+			info.Mismatched = append(info.Mismatched, name(s.Node))
 		}
 		if s.Voter {
 			info.Voters = append(info.Voters, name(s.Node))

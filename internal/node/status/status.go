@@ -39,6 +39,7 @@ type Reporter struct {
 	Query        func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) // reads a local replica
 	Foreign      func() []*messages.ForeignServer
 	LostSecret   func(kv.View) string
+	Forming      func() string // what a new network waits for, or ""
 	Removed      func(messages.NodeID) bool
 	Stopping     context.Context
 }
@@ -74,6 +75,9 @@ func (rp *Reporter) Ready() (bool, any) {
 			if what := rp.missing(g); what != "" {
 				miss(what)
 			}
+		}
+		if problem := rp.Forming(); problem != "" { // last, because only a model that has caught up shows it
+			miss(problem)
 		}
 		r.LossesTolerated = lossesTolerated(groups)
 	}

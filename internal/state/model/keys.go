@@ -52,6 +52,7 @@ import (
 //	m/backup                       the status of the continuous backup, if there is one
 //	m/erasure/ …                   see erasure.go
 //	m/repair/ name                 the latest repair of a server, as a BeginRepair
+//	m/forming                      empty: the new network waits for three voters
 //	m/clock                        the index(8) of the last entry that was ahead of the wall clock, and by how much(8)
 //	m/s/ name                      a stored repository
 //	m/u/ name / hash               a commit of a stored repository

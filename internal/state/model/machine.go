@@ -121,6 +121,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.beginRepair(m) }, true
 	case *messages.EndRepair:
 		return func() *messages.Error { c.endRepair(m.Node); return nil }, true
+	case *messages.SetForming:
+		return func() *messages.Error { return setForming(c, m) }, true
 	case *messages.Rebalance:
 		return func() *messages.Error { c.place(); return nil }, true
 	case *messages.Create:

@@ -70,7 +70,7 @@ func (c *change) beginRepair(m *messages.BeginRepair) *messages.Error {
 	if !validID(m.Successor) || load(c, messages.Kind_KIND_NODE, m.Successor) != nil {
 		return messages.Errorf(messages.Invalid, op, node.Name, "invalid new node ID %q", m.Successor)
 	}
-	if obstacle := c.repairObstacle(node); obstacle != "" && !m.Manual {
+	if obstacle := RepairObstacle(c, m, c.now); obstacle != "" {
 		return messages.Errorf(messages.Conflict, op, node.Name, "%s", obstacle)
 	}
 	for _, r := range storedRepairs(c) {
@@ -82,22 +82,29 @@ func (c *change) beginRepair(m *messages.BeginRepair) *messages.Error {
 	return nil
 }
 
-// repairObstacle returns why a server must not be repaired automatically now, or "".
-func (c *change) repairObstacle(node *messages.Object) string {
+// RepairObstacle returns why a repair must not begin at a time in Unix microseconds, or "".
+func RepairObstacle(view kv.View, m *messages.BeginRepair, now int64) string {
+	// A parked server has no vote to lose, and a replacement may be waiting for it.
+	exempt := !m.Running || FeatureLevel(view) < messages.LevelSerialRepairs || plant.On(plant.ManualRepairsOverlap)
+	node := load(view, messages.Kind_KIND_NODE, m.Node)
+	if node == nil || m.Manual && exempt {
+		return ""
+	}
 	overlap := plant.On(plant.RepairsOverlap)
-	for _, r := range storedRepairs(c) {
+	for _, r := range storedRepairs(view) {
 		switch {
 		case r.Node == node.Id: // the server repeats its command, for example after a crash
-		case r.name == node.Name && c.now-r.At < repairPause.Microseconds():
+		case r.name == node.Name && m.Manual:
+		case r.name == node.Name && now-r.At < repairPause.Microseconds():
 			return "the server was already repaired within the last day, so its disk may be failing"
 		case r.Node != "" && !overlap:
 			return "server " + r.name + " is being repaired"
 		}
 	}
 	switch {
-	case node.RequestedStatus == Down:
+	case node.RequestedStatus == Down && !m.Manual:
 		return "the server is leaving the network"
-	case Replacing(c) && !overlap:
+	case Replacing(view) && !overlap:
 		return "another server is being replaced"
 	}
 	return ""

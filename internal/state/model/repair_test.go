@@ -80,3 +80,24 @@ func TestOnlyTheSuccessorInheritsUnfinishedPurges(t *testing.T) {
 		}
 	}
 }
+
+func TestARunningServersManualRepairWaitsForOthers(t *testing.T) {
+	manual := func(node string, running bool) *messages.BeginRepair {
+		return &messages.BeginRepair{Node: node, Successor: node + "+", Manual: true, Running: running}
+	}
+	w := repairWorld(t, messages.LevelSerialRepairs)
+	w.do(manual("node-b", true))
+	w.refused(manual("node-c", true), messages.Conflict, "server b is being repaired")
+	w.rejoin("b", "node-b+")
+	w.do(manual("node-b+", true)) // neither its own repair nor the daily limit is an obstacle
+	w.do(manual("node-c", false))
+
+	w = repairWorld(t, messages.LevelSerialRepairs)
+	w.rejoin("a", "a2")
+	w.refused(manual("node-c", true), messages.Conflict, "being replaced")
+	w.do(manual("node-c", false))
+
+	w = repairWorld(t, messages.LevelSerialRepairs-1) // replicas of earlier releases accept both
+	w.do(manual("node-b", true))
+	w.do(manual("node-c", true))
+}

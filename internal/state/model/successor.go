@@ -44,6 +44,9 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 		n.RecoveredFrom = nil
 	}
 	c.save(o)
+	if Forming(c) {
+		c.Delete([]byte(formingKey))
+	}
 	c.interruptErasures()
 	for _, node := range all(c, messages.Kind_KIND_NODE) {
 		c.forget(node)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -44,5 +45,16 @@ func TestStalledDisksAndHoldsFail(t *testing.T) {
 	got := examineDisks(&messages.NetworkInfo{StalledDisks: []string{"b"}, Groups: []*messages.GroupInfo{{Group: 1}, {Group: 2, DiskHold: true}}})
 	if len(got) != 2 || got[0].What != "node b" || got[0].State != Fail || got[1].State != Fail || !strings.HasSuffix(got[1].Details, "starts in partition 2") {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestFormingAndMismatchedReplicasFail(t *testing.T) {
+	for want, info := range map[string]*messages.NetworkInfo{
+		"start c again": {Forming: "start c again"},
+		"the state on b differs from that of the leader a": {Groups: []*messages.GroupInfo{{Group: 1, Leader: "a", Mismatched: []string{"b"}}}},
+	} {
+		if got := examineNetwork(view.PlainWording, info, time.Time{})[0]; got.State != Fail || got.Details != want {
+			t.Errorf("got %v, want %q", got, want)
+		}
 	}
 }

@@ -30,7 +30,14 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 		findings = append(findings, Finding{what, how, details, fix})
 	}
 	findings = slices.Concat(examineForeignServers(info), examineDamage(info), examineDisks(info)) // first, because they cause other findings
+	if info.Forming != "" {
+		add("network", true, Fail, info.Forming, "check that three servers are running, and can reach each other")
+	}
 	for _, g := range info.Groups {
+		if len(g.Mismatched) > 0 {
+			add(view.GroupName(g.Group), true, Fail, "the state on "+strings.Join(g.Mismatched, ", ")+" differs from that of the leader "+g.Leader,
+				"start any missing voters, so that a quorum can decide which server has diverged; if all are running, keep copies of their data directories, and report a bug")
+		}
 		if g.Problem != "" {
 			findings = append(findings, Finding{view.GroupName(g.Group), Fail, g.Problem, say("restart the missing nodes; if they are permanently lost, see flow-node recover --help", "bring the missing nodes back; for those that are lost for good: flow-node recover --help")})
 		}
