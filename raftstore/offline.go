@@ -42,6 +42,11 @@ func (s *Store) Blank(id messages.GroupID, incarnation uint64, m Machine) (*Offl
 // log may be uncommitted.
 func (s *Store) Remains(r Replica) (*Offline, error) { return s.offline(r.ID, r.Incarnation, nil) }
 
+// Salvage is like Remains, but also opens a replica that is marked as diverged.
+func (s *Store) Salvage(r Replica) (*Offline, error) {
+	return s.openOffline(&Group{id: r.ID, incarnation: r.Incarnation, salvaged: true}, nil)
+}
+
 // Reopen opens a replica that Install created. It has at least the state of the last Save.
 func (s *Store) Reopen(id messages.GroupID, incarnation uint64, m Machine) (*Offline, error) {
 	return s.openOffline(&Group{id: id, incarnation: incarnation, logless: true}, m)

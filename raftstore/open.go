@@ -112,7 +112,7 @@ func (g *Group) openState(m Machine) error {
 	if err != nil {
 		return err
 	}
-	if err := checkDiverged(g.guard.stable); err != nil {
+	if err := checkDiverged(g.guard.stable); err != nil && !g.salvaged {
 		return err
 	}
 	mark, err := readMarker(g.guard.stable)

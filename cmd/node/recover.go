@@ -29,6 +29,9 @@ or copies of them, with --with. The data is divided into Raft groups, and recove
 the most recent copy of each group. If the directories contain a quorum of a group's copies,
 none of that group's data is lost.
 
+Damaged copies are named and skipped. As a last resort, --use-damaged accepts those that can be
+read, such as a copy that was marked as diverged, or whose log has lost its end.
+
 If no copy of a partition is left, --without-partition replaces it with an empty partition.
 Its calls, workflows and actor state are lost, but its processors and queues work again.
 
@@ -48,6 +51,7 @@ func recoverData(args []string, env func(string) (string, bool)) int {
 	f.StringArrayVar(&o.With, "with", nil, "data `directory` of another surviving node, or a copy of it; can be repeated")
 	without := f.UintSlice("without-partition", nil, "`number` of a partition to replace with an empty one, which loses all its data; can be repeated")
 	f.Lookup("without-partition").DefValue = ""
+	f.BoolVar(&o.UseDamaged, "use-damaged", false, "also use damaged copies that can be read; their data may be wrong or incomplete")
 	f.BoolVar(&o.Do, "yes", false, "perform the recovery; without this flag, nothing is changed")
 	if code, done := parseCommand("recover", recoverHelp, f, args, env, 0); done {
 		return code
@@ -87,6 +91,14 @@ func printRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
 		fmt.Fprintf(t, "%s\t%s\t%d\t%s\t%d of %d\t%s\n", g.Group.Name(), g.Node, g.Index, g.As.UTC().Format(time.RFC3339), g.Here, g.Voters, missing)
 	}
 	t.Flush()
+	for _, g := range r.Groups {
+		for _, damage := range g.Damage {
+			fmt.Fprintln(to, "warning:", damage)
+		}
+		if g.Unsafe {
+			fmt.Fprintf(to, "warning: %s is recovered from a damaged copy, so check its data\n", g.Group.Name())
+		}
+	}
 	for _, m := range r.Streams {
 		cost := "the messages may be sent again, so calls that they trigger may run twice"
 		if m.Lost > 0 {
@@ -95,6 +107,9 @@ func printRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
 		fmt.Fprintf(to, "%v: %s\n", m, cost)
 	}
 	flags := strings.Join(append([]string{o.Dir}, o.With...), " --with ")
+	if o.UseDamaged {
+		flags += " --use-damaged"
+	}
 	for _, lost := range r.Lost {
 		printLost(to, lost)
 		flags += fmt.Sprint(" --without-partition ", uint32(lost.Partition))

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/raftstore/boltlog"
+	"github.com/elasticcode/flow/raftstore/pebblekv"
 	"github.com/elasticcode/flow/raftstore/wallog"
 )
 
@@ -29,24 +29,28 @@ type disks []*disk
 // disk is a data directory that is opened read-only. Opening a log modifies it, so the logs are
 // copied first.
 type disk struct {
-	dir   string
-	self  identity.Identity
-	lock  *os.File
-	kv    raftstore.KV
-	store *raftstore.Store
-	held  map[messages.GroupID]raftstore.Replica
-	open  map[messages.GroupID]*raftstore.Offline
+	dir    string
+	self   identity.Identity
+	lock   *os.File
+	kv     raftstore.KV
+	store  *raftstore.Store
+	logs   raftstore.Logs
+	held   map[messages.GroupID]raftstore.Replica
+	copies map[messages.GroupID]*replicaCopy
+
+	useDamaged bool
+	stateErr   error // why kv is an empty store instead of the directory's
 }
 
 // openDisks opens directories, and copies their logs below scratch. The caller must close the result
 // even if there is an error.
-func openDisks(dirs []string, scratch string, stores Stores, logger *slog.Logger) (all disks, err error) {
+func openDisks(dirs []string, scratch string, o Survivors) (all disks, err error) {
 	seen := map[messages.NodeID]string{}
 	for i, dir := range dirs {
 		if self, err := identity.Read(dir); err == nil && seen[self.Node] != "" {
 			return all, messages.Errorf(messages.Invalid, "recover", dir, "duplicate data directory: it belongs to the same node as %s", seen[self.Node]).WithHint("specify each node's directory only once")
 		}
-		d, err := openDisk(dir, filepath.Join(scratch, fmt.Sprint("logs-", i)), i > 0, stores, logger)
+		d, err := openDisk(dir, filepath.Join(scratch, fmt.Sprint("logs-", i)), i > 0, o)
 		if d != nil {
 			all = append(all, d)
 		}
@@ -61,8 +65,8 @@ func openDisks(dirs []string, scratch string, stores Stores, logger *slog.Logger
 	return all, nil
 }
 
-func openDisk(dir, scratch string, lock bool, stores Stores, logger *slog.Logger) (d *disk, err error) {
-	d = &disk{dir: dir, held: map[messages.GroupID]raftstore.Replica{}, open: map[messages.GroupID]*raftstore.Offline{}}
+func openDisk(dir, scratch string, lock bool, o Survivors) (d *disk, err error) {
+	d = &disk{dir: dir, held: map[messages.GroupID]raftstore.Replica{}, copies: map[messages.GroupID]*replicaCopy{}, useDamaged: o.UseDamaged}
 	if !lock {
 		d.self, err = identity.Read(dir)
 	} else {
@@ -78,7 +82,7 @@ func openDisk(dir, scratch string, lock bool, stores Stores, logger *slog.Logger
 	if err != nil {
 		return d, fmt.Errorf("cannot copy the logs of %s: %w", dir, err)
 	}
-	logs := stores.Logs
+	logs := o.Stores.Logs
 	switch {
 	case logs != nil:
 	case kind == (boltlog.Logs{}).Kind():
@@ -86,16 +90,30 @@ func openDisk(dir, scratch string, lock bool, stores Stores, logger *slog.Logger
 	default:
 		logs = wallog.Logs{}
 	}
-	if d.kv, err = stores.KV(filepath.Join(dir, "state")); err != nil {
-		return d, err
+	d.logs = logs
+	open := func(state raftstore.KV, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.store, err = raftstore.Open(raftstore.Config{Dir: scratch, Node: d.self.Node}, raftstore.Parts{KV: state, Logs: logs, Now: time.Now, Logger: o.Logger}); err != nil {
+			return errors.Join(err, state.Close())
+		}
+		d.kv = state
+		return nil
 	}
-	d.store, err = raftstore.Open(raftstore.Config{Dir: scratch, Node: d.self.Node}, raftstore.Parts{KV: d.kv, Logs: logs, Now: time.Now, Logger: logger})
+	if err = open(o.Stores.KV(filepath.Join(dir, "state"))); err != nil && !errors.Is(err, fs.ErrPermission) {
+		d.stateErr = err
+		err = open(pebblekv.Open(filepath.Join(scratch, "state"), o.Logger)) // a complete log needs no state
+	}
 	if err != nil {
 		return d, err
 	}
 	held, err := d.store.Groups()
 	for _, r := range held { // the latest incarnation comes last
 		d.held[r.ID] = r
+	}
+	for id, incarnation := range d.self.Replicas { // their files may be missing
+		d.held[id] = raftstore.Replica{ID: id, Incarnation: incarnation}
 	}
 	return d, err
 }
@@ -121,7 +139,7 @@ func copyLogs(from, to string) (kind string, err error) {
 		if err != nil {
 			return err
 		}
-		if e.Name() == "kind" {
+		if e.Name() == "kind" && kind != (boltlog.Logs{}).Kind() { // one of the files may be damaged
 			kind = strings.TrimSpace(string(b))
 		}
 		return os.WriteFile(filepath.Join(to, rest), b, 0o600)
@@ -129,26 +147,12 @@ func copyLogs(from, to string) (kind string, err error) {
 	return kind, err
 }
 
-// replica opens a replica of a group.
-func (d *disk) replica(id messages.GroupID) (*raftstore.Offline, error) {
-	if o := d.open[id]; o != nil {
-		return o, nil
-	}
-	held, ok := d.held[id]
-	if !ok {
-		return nil, errors.New("this directory has no copy of the data being recovered")
-	}
-	o, err := d.store.Remains(held)
-	if err == nil {
-		d.open[id] = o
-	}
-	return o, err
-}
-
 func (d disks) close() (err error) {
 	for _, disk := range d {
-		for _, o := range disk.open {
-			err = errors.Join(err, o.Close())
+		for _, c := range disk.copies {
+			if c.replica != nil {
+				err = errors.Join(err, c.replica.Close())
+			}
 		}
 		if disk.kv != nil {
 			err = errors.Join(err, disk.kv.Close())

@@ -16,7 +16,6 @@ import (
 	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/archive"
-	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/outbox"
@@ -33,6 +32,9 @@ type Survivors struct {
 	Do      bool               // if false, Recover only previews the result
 	Logger  *slog.Logger
 
+	// UseDamaged accepts readable copies that are marked as diverged, or whose log has lost its end.
+	UseDamaged bool
+
 	Stores Stores                                // if KV is nil, the production stores are used
 	See    func(messages.GroupID, kv.View) error // if not nil, called with each recovered group after it is checked
 }
@@ -44,12 +46,15 @@ type Found struct {
 	Index  uint64    // the copy's last entry
 	As     time.Time // the time of that entry
 	Voters int       // how many voters the group had
-	Here   int       // how many of their copies are available
+	Here   int       // how many of their copies are available and intact
+
+	Damage []string // what is wrong with each damaged copy
+	Unsafe bool     // the most recent copy is one of those
 }
 
 // Whole reports whether a quorum of the copies is available, so that nothing acknowledged is
 // missing.
-func (f Found) Whole() bool { return f.Here > f.Voters/2 }
+func (f Found) Whole() bool { return f.Here > f.Voters/2 && !f.Unsafe }
 
 // Recovered is the result of a recovery.
 type Recovered struct {
@@ -91,7 +96,7 @@ func Recover(o Survivors) (r Recovered, err error) {
 	if o.Stores.KV == nil {
 		o.Stores.KV = func(dir string) (raftstore.KV, error) { return pebblekv.OpenToRead(dir, o.Logger) }
 	}
-	disks, err := openDisks(append([]string{o.Dir}, o.With...), next, o.Stores, o.Logger)
+	disks, err := openDisks(append([]string{o.Dir}, o.With...), next, o)
 	defer func() { err = errors.Join(err, disks.close()) }()
 	if err != nil {
 		return r, err
@@ -314,41 +319,4 @@ func (b *workspace) realignStreams() ([]archive.Misfit, error) {
 		}
 	}
 	return left, nil
-}
-
-// best returns the group's replica with the most recent log.
-func (d disks) best(id messages.GroupID) (best *raftstore.Offline, f Found, err error) {
-	f.Group = id
-	var why error
-	var term uint64
-	var voters []messages.NodeID
-	for _, disk := range d {
-		replica, err := disk.replica(id)
-		if err != nil {
-			why = errors.Join(why, fmt.Errorf("%s: %w", disk.dir, err))
-			continue
-		}
-		t, i, err := replica.End()
-		if err != nil {
-			return nil, f, err
-		}
-		further := t > term || t == term && i > f.Index
-		if best == nil || further != plant.On(plant.ShorterCopy) {
-			best, term, f.Index, f.Node, voters = replica, t, i, disk.self.Name, replica.Voters()
-		}
-	}
-	if best == nil {
-		hint := "add the data directories of other nodes with --with"
-		if id != messages.Meta {
-			hint += fmt.Sprintf("; if no copy is left, restore a backup, or give up the partition's data with --without-partition %d", id)
-		}
-		return nil, f, messages.Errorf(messages.NotFound, "recover", id.Name(), "no usable copy was found in the data directories that you gave: %v", why).WithHint("%s", hint)
-	}
-	f.Voters = len(voters)
-	for _, disk := range d {
-		if _, err := disk.replica(id); err == nil && slices.Contains(voters, disk.self.Node) {
-			f.Here++
-		}
-	}
-	return best, f, nil
 }
