@@ -288,6 +288,26 @@ def hook():
 	}
 }
 
+func TestForksDoNotShareAFileLock(t *testing.T) {
+	t.Parallel()
+	const code = `
+import fcntl
+LOCK = open(os.path.join(os.path.dirname(__file__), "lock"), "a")
+@elasticcode.task(name="lock")
+def lock(): fcntl.flock(LOCK, fcntl.LOCK_EX | fcntl.LOCK_NB)
+`
+	l, env := launcher(t, Limits{}), forkable(t, code)
+	first, second := readyIn(t, l, env), readyIn(t, l, env)
+	if a, b := first.call("lock").Failure, second.call("lock").Failure; a != nil || b.GetType() != "BlockingIOError" || l.Unforked(env) != "" {
+		t.Errorf("the workers failed with %v and %v, and the reason against forks is %q", a, b, l.Unforked(env))
+	}
+
+	l, env = launcher(t, Limits{}), forkable(t, code+"fcntl.flock(LOCK, fcntl.LOCK_SH)")
+	if readyIn(t, l, env); !strings.Contains(l.Unforked(env), "a lock on the file") {
+		t.Errorf("after an import that holds a lock, the reason against forks is %q", l.Unforked(env))
+	}
+}
+
 func TestFailedImportFailsTheWaitingWorkers(t *testing.T) {
 	t.Parallel()
 	l, env := launcher(t, Limits{}), forkable(t, "raise ValueError('no database')\n")

@@ -130,6 +130,9 @@ def _start(app: Any, manifest: Manifest, queues: list[str]) -> Executor:
     logging.getLogger(trace.__name__).setLevel(logging.WARNING)  # the call already records its outcome
     signals.worker_init.send(sender=executor)
     signals.celeryd_after_setup.send(sender=hostname, instance=executor, conf=app.conf)
+    runs_tasks = getattr(manifest, "is_template", False) or manifest.options.get("beat_only") != "true"
+    if runs_tasks and hasattr(signals, "worker_before_create_process"):
+        signals.worker_before_create_process.send(sender=executor)  # once, because a template does not change between forks
     return executor
 
 

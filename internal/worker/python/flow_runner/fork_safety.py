@@ -8,6 +8,7 @@ import io
 import os
 import socket
 import stat
+import sys
 import threading
 import time
 
@@ -69,11 +70,39 @@ def appends(fd: int, mode: int) -> bool:
     return stat.S_ISREG(mode) and bool(fcntl.fcntl(fd, fcntl.F_GETFL) & os.O_APPEND)
 
 
+def is_locked(fd: int) -> bool:
+    with open("/proc/self/fdinfo/%d" % fd) as details:
+        return any(line.startswith("lock:") for line in details)
+
+
+def reopen_files(own: set[int]) -> None:
+    """Gives a fork its own open file descriptions, because flock() does not exclude processes that share one.
+
+    Only a Celery app can have a file that is locked, or written at a shared offset. It stays shared, as in celery worker.
+    """
+    for fd, mode, path in opened(own):
+        flags = fcntl.fcntl(fd, fcntl.F_GETFL)
+        reads = stat.S_ISREG(mode) and flags & (os.O_ACCMODE | os.O_PATH) == os.O_RDONLY
+        if not (appends(fd, mode) or reads) or is_locked(fd):
+            continue
+        try:
+            offset = os.lseek(fd, 0, os.SEEK_CUR)
+            copy = os.open("/proc/self/fd/%d" % fd, flags & ~(os.O_NOFOLLOW | os.O_TMPFILE))
+        except OSError as error:
+            print("warning: workers share any lock on %s, because it cannot be reopened: %s" % (path, error.strerror), file=sys.stderr)
+            continue
+        os.lseek(copy, offset, os.SEEK_SET)
+        os.dup2(copy, fd, os.get_inheritable(fd))
+        os.close(copy)
+
+
 def descriptors(own: set[int]) -> Iterator[str]:
     for fd, mode, path in opened(own):
-        if path in STATELESS or appends(fd, mode):
+        if appends(fd, mode) and is_locked(fd):
+            yield "a lock on the file %s" % path
+        elif path in STATELESS or appends(fd, mode):
             continue
-        if stat.S_ISSOCK(mode):
+        elif stat.S_ISSOCK(mode):
             yield describe_socket(fd)
         elif stat.S_ISFIFO(mode):
             yield "a pipe"

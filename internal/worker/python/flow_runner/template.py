@@ -16,7 +16,7 @@ import weakref
 import flow_runner
 
 from . import pooled  # noqa: F401 (otherwise each shared worker would import it)
-from .fork_safety import find_hazard, flush_files
+from .fork_safety import find_hazard, flush_files, reopen_files
 from .lending import TURN
 from .live import Live
 from .pipe import ANSWERS, LENGTH, READY, REQUESTS, read_hello, write_all
@@ -149,6 +149,7 @@ class Template:
         flow_runner.forked_worker = os.getpid()
         for stream in (runner.state.stdout, runner.state.stderr):
             stream.log = stream.buffer.log = runner.log
+        reopen_files(self.own)
         reset_libraries()
 
 

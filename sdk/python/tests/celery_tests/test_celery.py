@@ -118,7 +118,7 @@ from celery import Celery, signals
 app = Celery("forked", broker="elasticcode://")
 app.conf.task_default_queue = "forked"
 UNSAFE, SENT = socket.socket(), {"import": [os.getpid()]}
-for name in ("worker_init", "worker_process_init"):
+for name in ("worker_init", "worker_before_create_process", "worker_process_init"):
     getattr(signals, name).connect(lambda name=name, **_: SENT.setdefault(name, []).append(os.getpid()), weak=False)
 
 @app.task
@@ -140,7 +140,7 @@ class Projects(unittest.TestCase):
         shop.app.send_task("forked.report", [str(report)], queue="forked", ignore_result=True)
         until(report.exists)
         worker, sent = json.loads(report.read_text())
-        self.assertEqual(sent, {"import": sent["import"], "worker_init": sent["import"], "worker_process_init": [worker]})
+        self.assertEqual(sent, {"import": sent["import"], "worker_init": sent["import"], "worker_before_create_process": sent["import"], "worker_process_init": [worker]})
         self.assertNotIn(worker, sent["import"])
         running.node.flowcli("delete", "processor", "forked", "--force")
 
