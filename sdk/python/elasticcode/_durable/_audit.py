@@ -27,13 +27,14 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
     if event not in _AUDITED:
         return
     execution = current.get()
-    if not isinstance(execution, _checked[0]) or not execution.loop.running:
+    if not isinstance(execution, _checked[0]) or not execution.loop.running or execution.loop.is_logging():
         return
     if event == "open" and (isinstance(args[0], int) or not args[2] & (os.O_WRONLY | os.O_RDWR)):
         return
     for frame, _ in traceback.walk_stack(sys._getframe(1)):
         if frame.f_code is TurnLoop.settle.__code__:
             break
-        if frame.f_globals.get("__name__", "").partition(".")[0] in ("importlib", "_frozen_importlib", "logging"):
-            return  # an import happens once, and logs are not a result
+        module = frame.f_globals.get("__name__", "")
+        if module.partition(".")[0] in ("importlib", "_frozen_importlib") or module == "sentry_sdk.client":
+            return  # an import happens once, and an error report is not a result
     execution.loop.forbid(_AUDITED[event])

@@ -13,6 +13,7 @@ import traceback
 from typing import Any, Callable
 
 from .._values._tags import TEMPORARY
+from ._loggers import is_logger
 
 # What code does when it raises each audit event: https://docs.python.org/3/library/audit_events.html
 AUDITED = {
@@ -52,7 +53,7 @@ class Guard:
         line = ""
         for frame, number in traceback.walk_stack(sys._getframe(1)):
             module, path = frame.f_globals.get("__name__", "").partition(".")[0], frame.f_code.co_filename
-            if module in ("importlib", "_frozen_importlib", "logging"):
+            if module in ("importlib", "_frozen_importlib") or is_logger(frame):
                 return  # an import happens once, and logs are not a result
             if module == "shutil" and "rmtree" in frame.f_code.co_name and event != "shutil.rmtree" and not line:
                 return  # that function's own event has the whole path

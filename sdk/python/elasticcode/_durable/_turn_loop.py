@@ -15,6 +15,8 @@ from contextvars import copy_context
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any, Callable, NoReturn
 
+from ._loggers import is_logger
+
 if TYPE_CHECKING:
     from contextvars import Context
     from types import FrameType
@@ -81,6 +83,7 @@ class _Future(asyncio.Future):  # type: ignore[type-arg]
 
 class _Task(asyncio.Task):  # type: ignore[type-arg]
     context: Context | None = None  # get_context() needs Python 3.12
+    logs = False  # a logger has created it, as loguru does for an async sink
 
     def __init__(self, coroutine: Any, order: int, creator: object, **options: Any) -> None:
         self.order, self.creator = order, creator
@@ -233,10 +236,24 @@ class TurnLoop(_Loop):
         raise error.with_traceback(None)
 
     def forbid(self, what: str, remedy: str = "move this to a task, and await its submit()") -> NoReturn:
-        """Stalls the call, even if the function catches the exception."""
+        """Stalls the call, even if the function catches the exception. A logger's task only fails."""
+        if self._in_log_task():
+            raise RuntimeError(f"a log handler cannot {what} in a durable function; use a synchronous handler")
         if self.stopped is None:
             self.stopped = Stall("forbidden_io", f"{self.line() or os.path.basename(self._file)}: a durable function cannot {what}; {remedy}")
         self._stop(self.stopped)
+
+    def is_logging(self) -> bool:
+        """Reports whether the running code works for a logger."""
+        frame: FrameType | None = sys._getframe(2)
+        while frame is not None and frame.f_code is not _SETTLE:
+            if is_logger(frame):
+                return True
+            frame = frame.f_back
+        return self._in_log_task()
+
+    def _in_log_task(self) -> bool:
+        return getattr(asyncio.current_task(self), "logs", False)  # type: ignore[arg-type]
 
     def next_hash(self) -> int:
         self._created += 1
@@ -305,9 +322,19 @@ class TurnLoop(_Loop):
         task = _Task(coro, order, asyncio.current_task(self), loop=self, name=name or f"Task-{self._created}", **options)  # type: ignore[arg-type]
         if self._ready and getattr(self._ready[-1].callback, "__self__", None) is task:
             task.context = self._ready[-1].context
+        if task.creator is not None and self.is_logging():
+            task.logs = True
         self.tasks[task] = None
         task.add_done_callback(self.tasks.pop)
         return task
+
+    def run_in_executor(self, executor: object, func: Callable[..., object], *args: Any) -> asyncio.Future[Any]:
+        """Runs a logger's job immediately. It takes no hash and schedules nothing, so a replay can have another log level."""
+        if not self.is_logging():
+            self.forbid("use threads")
+        future = _Future(loop=self)  # type: ignore[arg-type]
+        future.set_result(func(*args))
+        return future
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         if self.stopped is None:
@@ -384,7 +411,7 @@ def _forbidden(what: str) -> Callable[..., NoReturn]:
 
 
 for _what, _methods in {
-    "use threads": "run_in_executor call_soon_threadsafe set_default_executor",
+    "use threads": "call_soon_threadsafe set_default_executor",
     "start a process": "subprocess_exec subprocess_shell",
     "handle signals": "add_signal_handler",
     "use files or pipes": "add_reader add_writer connect_read_pipe connect_write_pipe sendfile",
