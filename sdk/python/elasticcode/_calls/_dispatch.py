@@ -264,7 +264,11 @@ def _add_context(request: dict[str, Any]) -> tuple[str, str]:
 
 def _trace_context() -> tuple[str, str]:
     """Returns the traceparent and tracestate of OpenTelemetry if the program has loaded it, or else of the running call."""
-    propagate = sys.modules.get("opentelemetry.propagate")
+    propagate: Any = sys.modules.get("opentelemetry.propagate")
+    if propagate is None and "opentelemetry.sdk.trace" in sys.modules:  # the SDK does not import that module
+        from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+
+        propagate = TraceContextTextMapPropagator()
     if propagate is not None:
         carrier: dict[str, str] = {}
         propagate.inject(carrier)
