@@ -92,6 +92,8 @@ type hello struct {
 	Checked      bool     `json:"checked,omitempty"`   // replay every turn immediately, and forbid blocking I/O in turns
 	LogMarks     bool     `json:"log_marks,omitempty"` // mark log records as messages.SplitLog expects
 
+	Concurrency int `json:"concurrency,omitempty"` // with Together: the most calls that the process runs concurrently
+
 	Template bool `json:"template,omitempty"` // the process forks workers, and runs no calls
 
 	Blobs string `json:"blobs,omitempty"` // the directory with the input blobs of running calls

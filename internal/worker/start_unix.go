@@ -373,6 +373,9 @@ const devMarker = ".flow-dev"
 func (p *Process) greets(env messages.Environment) hello {
 	h := hello{MaxLog: p.limits.Log - p.limits.Log/shareOfOthers, MaxResult: p.limits.Result, MaxTraceback: p.limits.Traceback,
 		Together: p.together, Pooled: p.pooled, LogMarks: env.LogMarks, Restricted: env.Restricted, Blobs: p.inputs.dir}
+	if env.Sharing != nil {
+		h.Concurrency = env.Sharing.Calls
+	}
 	if startsEarly(env) {
 		h.Dir, h.Packages = p.dir, env.Packages
 	}

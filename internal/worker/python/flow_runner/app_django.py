@@ -5,6 +5,8 @@ from __future__ import annotations
 import importlib
 import os
 
+import flow_runner
+
 from .project import has_table
 
 TYPE_CHECKING = False
@@ -71,6 +73,9 @@ def connections(_: Any) -> Iterator[None]:
 
 async def async_connections(_: Any) -> AsyncIterator[None]:
     """Does the same in the thread in which Django runs the queries of coroutines."""
+    if flow_runner.shared:  # django_threads does it, if the call needs that thread
+        yield
+        return
     from asgiref.sync import sync_to_async
     from django.db import close_old_connections
 

@@ -11,7 +11,7 @@ import functools
 import inspect
 import os
 import signal
-from _thread import get_ident
+from _thread import allocate_lock, get_ident
 from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextvars import copy_context
@@ -30,7 +30,6 @@ from .threads import Interruption, Threads, interrupt
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from contextvars import Context
     from typing import Any, Callable, Coroutine
 
     from .attempts import Answer
@@ -69,7 +68,7 @@ class PooledCall(Call):
     thread = 0  # the thread that is running its code, and may be interrupted
     refused = False  # it is overdue
     inner: asyncio.Task | None = None  # the coroutine that its thread waits for
-    jobs: set[Future] | None = None  # what it has passed to other threads, or from its thread to the event loop
+    jobs: set[Future] | None = None  # what it has passed to other threads
     writes = 0  # output frames since the last timer
 
     def tell_soon(self) -> None:
@@ -161,6 +160,10 @@ class PooledRunner(ConcurrentRunner):
         finally:
             self.stop_diverting()
             self.send_strays()
+
+    def close(self) -> None:
+        self.stop_diverting()  # the node may read no more frames
+        super().close()
 
     def in_fork(self) -> None:
         super().in_fork()
@@ -283,13 +286,6 @@ class PooledRunner(ConcurrentRunner):
             skipped.append(pending.popleft())
         return False, b"".join([BEGUN_FRAME.pack(SEQ_SIZE, LEFT, call.seq) for call in skipped])
 
-    def context(self, call: PooledCall) -> Context:
-        context = self.variables.copy()
-        if self.state.decimal is not None:
-            context = context.run(self.state.context)
-        context.run(CURRENT.set, call)
-        return context
-
     # Calls in the event loop
 
     def start_task(self, call: PooledCall) -> None:
@@ -384,6 +380,8 @@ class PooledRunner(ConcurrentRunner):
                 for job in jobs:
                     if not job.cancel():
                         job.exception()
+            for termination in self.subprocesses.finish(call):
+                termination.result()
         call.in_context, call.arguments = None, b""  # they may be large, and the call is still the newest
         return answer
 
@@ -434,20 +432,29 @@ class PooledRunner(ConcurrentRunner):
 
     def wait_in_thread(self, coroutine: Coroutine) -> Any:
         """Runs a coroutine in the event loop, to which the app's connections are bound, and blocks until it has ended."""
-        call, job = CURRENT.get(), Future()  # type: Any, Future
-        job.set_running_or_notify_cancel()
+        call: Any = CURRENT.get()
         cleans_up = call.interrupted
+        started: list[asyncio.Task] = []
+        running = allocate_lock()  # an interruption could leave the lock of a Future held
+        running.acquire()
 
         def start() -> None:
-            task = self.loop.create_task(coroutine)
-            task.add_done_callback(job.set_result)
+            if started:
+                return
+            task = call.inner = self.loop.create_task(coroutine)
+            started.append(task)
+            task.add_done_callback(lambda _: running.release())
             if call.interrupted and not cleans_up:
                 self.loop.call_soon(task.cancel)
-            call.inner = task
 
-        self.loop.call_soon_threadsafe(start, context=copy_context())
-        call.track(job)
-        return job.result().result()
+        try:
+            self.loop.call_soon_threadsafe(start, context=copy_context())
+            running.acquire()
+        finally:
+            if not (started and started[0].done()):  # after an interruption, hooks must not clean up while it runs
+                self.loop.call_soon_threadsafe(start, context=copy_context())
+                running.acquire()
+        return started[0].result()
 
     # Ending calls
 
@@ -464,6 +471,7 @@ class PooledRunner(ConcurrentRunner):
             call.interrupted = True
             if thread := call.thread:
                 interrupt(thread)
+        self.subprocesses.interrupt(call)
         for task in (call.task, call.inner):
             if task is not None:
                 self.loop.call_soon(task.cancel)

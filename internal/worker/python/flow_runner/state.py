@@ -21,6 +21,7 @@ import warnings
 from _thread import get_ident
 
 from .environment import Variables
+from .scopes import loaded_scopes
 
 TYPE_CHECKING = False  # typing takes milliseconds to import
 if TYPE_CHECKING:
@@ -52,7 +53,8 @@ class ProcessState:
         self.loop: Any = None
         self.task: Any = None  # the call running in the loop
         self.cancelling = False  # a cancellation is pending
-        self.decimal: Any = None
+        self.scopes: list[Callable[[], None]] = []
+        self.hook_tasks: set = set()  # the tasks that on_start hooks have left running
         self.main_thread = get_ident()
         self.wait_in_thread: Callable[[Coroutine], Any] | None = None  # replaces wait in the threads of a pooled worker
 
@@ -69,10 +71,9 @@ class ProcessState:
         self.filters = list(warnings.filters)
         self.argv = list(sys.argv)
         self.variables = Variables(self.environment, lambda: self.restorers.add(self.variables.restore))
-        if "decimal" in sys.modules:
-            import decimal
-
-            self.decimal = decimal.getcontext().copy()
+        self.scopes = loaded_scopes()
+        if self.loop is not None:
+            self.hook_tasks = sys.modules["asyncio"].all_tasks(self.loop)
         for restore, module, names in (
             (self.restore_directory, os, ("chdir", "fchdir", "rmdir")),
             (self.restore_umask, os, ("umask",)),
@@ -98,11 +99,10 @@ class ProcessState:
                 can.add(noticed)
 
     def context(self) -> contextvars.Context:
-        """Returns a copy of the context variables, with a Decimal context that a call may change."""
-        import decimal
-
+        """Returns a copy of the context variables, with the scopes of the running attempt."""
         context = contextvars.copy_context()
-        context.run(decimal.setcontext, self.decimal.copy())
+        for enter in self.scopes:
+            context.run(enter)
         return context
 
     def is_changed(self, took: int) -> bool:
@@ -221,13 +221,21 @@ class ProcessState:
             self.cancelling = False
             self.task.cancel()
 
-    def close(self) -> None:
-        """Cancels and awaits background tasks before the process exits."""
+    def close(self, exits: Any) -> None:
+        """Cancels and awaits background tasks before the process exits. exits has the cleanup of hooks, which may need theirs."""
+        try:
+            if exits is not None:
+                self.cancel_tasks(spared=self.hook_tasks)
+                exits.close()
+        finally:
+            self.cancel_tasks(spared=set())
+
+    def cancel_tasks(self, spared: set) -> None:
         if self.loop is None or self.loop.is_closed():
             return
         import asyncio
 
-        tasks = asyncio.all_tasks(self.loop)
+        tasks = asyncio.all_tasks(self.loop) - spared
         for task in tasks:
             task.cancel()
         if tasks:

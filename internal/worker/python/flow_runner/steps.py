@@ -13,6 +13,7 @@ import flow_runner
 from . import step_threads
 from .bundled._values._files import step_source
 from .bundled._values._rejection import Rejected
+from .contexts import adopt
 from .inputs import Fetched
 
 TYPE_CHECKING = False
@@ -101,7 +102,7 @@ def start_thread(job: Callable) -> None:
 async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], start: Callable[[Callable], None] = start_thread) -> Any:
     """Calls a function that may block. A cancellation waits for it, because the parent compensates once the step has ended."""
     loop = asyncio.get_running_loop()
-    ended = loop.create_future()
+    ended, context = loop.create_future(), copy_context()
 
     def run() -> None:
         try:
@@ -110,7 +111,7 @@ async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], st
             outcome = None, error
         loop.call_soon_threadsafe(ended.set_result, outcome)
 
-    start(partial(copy_context().run, run))
+    start(partial(context.run, run))
     try:
         value, error = await asyncio.shield(ended)
     except asyncio.CancelledError:
@@ -119,6 +120,8 @@ async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], st
         if inspect.iscoroutine(value):
             value.close()
         raise
+    finally:
+        adopt(context)  # for the hooks, and for a coroutine that the function has returned
     if error is not None:
         raise error
     return value

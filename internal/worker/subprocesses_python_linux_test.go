@@ -1,0 +1,116 @@
+package worker
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Each function starts a shell, whose child's process ID appears in a file once the function is about to wait.
+const pythonSubprocesses = `
+import asyncio, os, subprocess, sys
+from subprocess import PIPE
+
+def shell(path, first=""):
+    return ["sh", "-c", first + 'sleep 1000 & echo $! > "$0.new"; until [ -e "$0.go" ]; do sleep 0.01; done; mv "$0.new" "$0"; wait', path]
+def go(path): open(path + ".go", "w").close()
+kept = []
+async def start(path, first="", **pipes):
+    kept.append(await asyncio.create_subprocess_exec(*shell(path, first), **pipes))
+    asyncio.get_running_loop().call_soon(go, path)
+    return kept[-1]
+
+def runs(path): subprocess.run(shell(path, 'read line; touch "$0.go"; '), input=b"\n")
+def captures(path): subprocess.check_output(shell(path, 'read line; touch "$0.go"; '), input=b"\n", timeout=1000)
+async def in_thread(path): await asyncio.to_thread(runs, path)
+async def waits(path): await (await start(path)).wait()
+def hidden(path): return waits(path)
+async def communicates(path): await asyncio.wait_for((await start(path, stdout=PIPE)).communicate(), 1000)
+async def reads(path): await (await start(path, stdout=PIPE)).stdout.readline()
+async def ignores_sigterm(path): await (await start(path, "trap '' TERM; ")).wait()
+async def kills_the_shell(path):
+    try: await waits(path)
+    finally: kept[-1].kill()
+async def waits_again(path):
+    try: await waits(path)
+    finally: await kept[-1].wait()
+async def cleans_up(path):
+    sys.modules["flow_runner.subprocesses"].CLEANUP_TIME = 1000
+    try: await (await start(path, "trap 'exit 7' USR1; ")).wait()
+    finally:
+        status = await (await asyncio.create_subprocess_shell("kill -USR1 %d" % kept[-1].pid)).wait()
+        if (status, await kept[-1].wait()) != (0, 7): print("the cleanup was disturbed")
+
+async def only_starts(path):
+    await start(path)
+    await asyncio.Event().wait()
+async def monitors(path):
+    kept.append(asyncio.create_task((await start(path)).wait()))
+    await asyncio.Event().wait()
+async def shields(path): await asyncio.shield((await start(path)).wait())
+async def asks_a_server(path): await (await start(path, stdin=PIPE, stdout=PIPE)).stdout.readline()
+async def joins(path):
+    asyncio.get_running_loop().call_soon(go, path)
+    await kept[-1].wait()
+`
+
+// beginSubprocess calls a function of pythonSubprocesses. It returns the shell's child, and a function that cancels the call.
+func beginSubprocess(t *testing.T, p *testPool, function string) (pid int, cancel func()) {
+	t.Helper()
+	l, path := p.join(), filepath.Join(p.dir, function)
+	l.begin(work(function, function, strconv.Quote(path)))
+	waitForFile(t, path)
+	text, _ := os.ReadFile(path)
+	pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+	if !alive(pid) {
+		t.Fatalf("%s: process %q is not running", function, text)
+	}
+	return pid, func() {
+		l.Terminate(limit)
+		if d := next[*Done](l); d.Outcome != messages.Outcome_RELEASED || len(d.Log) > 0 {
+			t.Errorf("%s ended with %v, %q and %v", function, d.Outcome, d.Log, d.Failure)
+		}
+	}
+}
+
+func TestCancellationStopsOnlyTheAwaitedSubprocess(t *testing.T) {
+	p := newTestPool(t, module(t, pythonSubprocesses))
+	p.join() // keeps the worker
+	staying := map[string]int{}
+	for _, function := range []string{"only_starts", "monitors", "shields", "asks_a_server"} {
+		pid, cancel := beginSubprocess(t, p, function)
+		cancel()
+		staying[function] = pid
+	}
+	for _, function := range []string{"runs", "captures", "in_thread", "waits", "hidden", "communicates", "reads", "ignores_sigterm", "kills_the_shell", "waits_again", "cleans_up"} {
+		pid, cancel := beginSubprocess(t, p, function)
+		if cancel(); alive(pid) {
+			t.Errorf("%s ended before its subprocess", function)
+		}
+	}
+	for function, pid := range staying {
+		if !alive(pid) {
+			t.Errorf("the subprocess of %s was stopped", function)
+		}
+	}
+}
+
+func TestSubprocessThatTwoCallsAwaitStays(t *testing.T) {
+	p := newTestPool(t, module(t, pythonSubprocesses))
+	p.join() // keeps the worker
+	pid, cancel := beginSubprocess(t, p, "waits")
+	other, path := p.join(), filepath.Join(p.dir, "joins")
+	other.begin(work("joins", "joins", strconv.Quote(path)))
+	waitForFile(t, path+".go")
+	if cancel(); !alive(pid) {
+		t.Fatal("the subprocess was stopped while another call waited for it")
+	}
+	other.Terminate(limit)
+	if next[*Done](other); !alive(pid) {
+		t.Error("a call stopped a subprocess that it had not started")
+	}
+}
