@@ -265,8 +265,8 @@ func (b *builder) finish(m *prepared) {
 	if m.err == nil {
 		e.ready, e.failed, e.environment, e.warm = true, 0, m.result, m.tried
 		e.unforked = m.unforked
-		if m.tried != nil && m.tried.loaded.Manifest != nil {
-			e.manifest = m.tried.loaded.Manifest
+		if m.tried != nil && m.tried.loaded.Parsed != nil {
+			e.manifest = m.tried.loaded.Parsed
 			e.manifest.Revision = e.processor.AppRevision()
 			functions := slices.Concat(e.manifest.Functions, e.manifest.Undeclared.GetFunctions())
 			for _, f := range functions {

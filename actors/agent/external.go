@@ -36,7 +36,7 @@ func (b *builder) load(ctx context.Context, e *environment, env messages.Environ
 		shown = fmt.Errorf("%s; see its output above", summary)
 	}
 	if ended(shown); err == nil { // no spawn command shows these
-		for _, warning := range slices.Concat(env.Notes, worker.loaded.Manifest.GetWarnings()) {
+		for _, warning := range slices.Concat(env.Notes, worker.loaded.Parsed.GetWarnings()) {
 			b.system.Log.Warn("the app has a warning", "warning", warning)
 		}
 	}

@@ -180,7 +180,7 @@ func (w *fakeWorker) loop(events func(...Event)) (reason string) {
 			if !w.pause(w.workers.waits) {
 				return "signal: killed"
 			}
-			events(Begun{work.Call, work.Attempt})
+			events(Begun{Call: work.Call, Attempt: work.Attempt})
 		}
 		d, outcome := time.Duration(0), messages.Outcome_OK
 		var changes *messages.Changes

@@ -263,7 +263,8 @@ func (o *owner) arm(c actor.Context) {
 // startsLate reports whether a call may have to wait for a process, so that its time
 // limit starts with Begun.
 func (o *owner) startsLate(w *work) bool {
-	return o.env.Sharing != nil || w.pinned != nil && (w.Kind.Durable() || w.pinned.canary || o.env.Resources != nil)
+	pinned := pinnedOf(&w.Work)
+	return o.env.Sharing != nil || pinned != nil && (w.Kind.Durable() || pinned.canary || o.env.Resources != nil)
 }
 
 func (o *owner) startTimer(c actor.Context, limit time.Duration) {

@@ -34,6 +34,12 @@ type pinnedCode struct {
 	canary      bool
 }
 
+// pinnedOf returns the commit that a call must run, or nil for the serving one.
+func pinnedOf(w *Work) *pinnedCode {
+	code, _ := w.Pinned.(*pinnedCode)
+	return code
+}
+
 // pinnedPool holds a node's workers for older commits. A slot borrows one for a single call. When
 // the pool is full, the longest-idle worker is stopped. Workers share processes in the same way as
 // the slots' own workers.

@@ -30,7 +30,7 @@ func TestPinnedWorkersThatShareAProcessCountOnce(t *testing.T) {
 	for sharing, kept := range map[messages.Sharing]int{{Code: "c1", Calls: 250}: slots, {}: maxIdlePinned} {
 		all := new(sharingWorkers)
 		pool := newPinnedPool(all, 0)
-		code := olderWork("c1", 1).pinned
+		code := olderWork("c1", 1).Pinned.(*pinnedCode)
 		code.sharing = sharing
 		var borrowed []*pinnedWorker
 		for range slots {

@@ -24,7 +24,7 @@ func (s *slot) lost(c actor.Context, m *gone) {
 	s.setLacks("")
 	s.takeSuccessor().drop()
 	s.system.Log.Debug("worker exited", "actor", c.Self().Id, "reason", m.exit.Reason)
-	message := m.exit.why()
+	message := exitMessage(m.exit)
 	switch {
 	case !started:
 		s.failures++
@@ -47,7 +47,7 @@ func (s *slot) expire(c actor.Context, why *messages.Failure, exit Exited) {
 	if s.fed > 0 {
 		l := s.pop()
 		s.measured.measure(time.Since(s.since))
-		s.completeStopped(c, l, messages.Outcome_TIMEOUT, why, exit.outputOf(l.attempt))
+		s.completeStopped(c, l, messages.Outcome_TIMEOUT, why, outputOf(exit, l.attempt))
 	}
 	s.fed = 0
 	for _, l := range s.queue {
@@ -64,7 +64,7 @@ func (s *slot) runs() bool {
 // crashed fails the running call and forgets the calls behind it. The partition queues them again
 // when it applies the crash.
 func (s *slot) crashed(c actor.Context, why *messages.Failure, exit Exited) {
-	s.completeStopped(c, s.queue[0], messages.Outcome_CRASH, why, exit.outputOf(s.queue[0].attempt))
+	s.completeStopped(c, s.queue[0], messages.Outcome_CRASH, why, outputOf(exit, s.queue[0].attempt))
 	if s.lane == nil {
 		s.fenced, s.dirty = true, true
 		s.forget(s.queue[1:])
@@ -94,7 +94,7 @@ func (s *slot) unfeed(c actor.Context, exit Exited) {
 	for _, l := range s.queue {
 		switch {
 		case l.aborted:
-			s.letGo(c, l, exit.outputOf(l.attempt))
+			s.letGo(c, l, outputOf(exit, l.attempt))
 		case s.streams[l.attempt] != nil: // only a new lease has its latest checkpoint
 			s.release(c, l, "the worker was replaced")
 		default:

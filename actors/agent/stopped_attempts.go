@@ -7,7 +7,7 @@ import (
 )
 
 // outputOf returns the log and the artifacts that an attempt left when its worker exited.
-func (e Exited) outputOf(a attempt) *Done {
+func outputOf(e Exited, a attempt) *Done {
 	for _, d := range e.Unfinished {
 		if a == (attempt{d.Call, d.Attempt}) {
 			return &Done{Log: e.Log, Artifacts: d.Artifacts, NewBlobs: d.NewBlobs}

@@ -70,11 +70,11 @@ func awaitImport(limited context.Context, workers Workers, env messages.Environm
 	if limited.Err() != nil {
 		return nil, messages.Errorf(messages.Deadline, startWorkerOp, env.Module, "importing the module timed out after %v", importLimit(env))
 	}
-	return nil, messages.Errorf(messages.Invalid, startWorkerOp, env.Module, "%s", e.exit.why())
+	return nil, messages.Errorf(messages.Invalid, startWorkerOp, env.Module, "%s", exitMessage(e.exit))
 }
 
-// why is the reason of an end, with the last words.
-func (e Exited) why() string {
+// exitMessage returns why a worker exited, with its last output.
+func exitMessage(e Exited) string {
 	if e.Excess != "" {
 		return e.Excess
 	}

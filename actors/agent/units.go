@@ -36,8 +36,8 @@ type (
 	evicted struct{}
 )
 
-func (awaitsUnits) event() {}
-func (evicted) event()     {}
+func (awaitsUnits) WorkerEvent() {}
+func (evicted) WorkerEvent()     {}
 
 // unitPool assigns a node's units to worker processes. It implements Workers.
 //

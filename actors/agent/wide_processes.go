@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -12,17 +11,6 @@ import (
 )
 
 // Wide slots are reported by process, because one process can run thousands of calls.
-
-// SharedProcess describes a worker process that runs the calls of wide slots.
-type SharedProcess struct {
-	PID         int
-	Dir, Commit string
-	Running     int   // calls
-	Completed   int64 // calls
-	Computing   bool  // it starts no call now
-	Stuck       []*messages.StuckCall
-	Used        func() (memory int64, cpu time.Duration)
-}
 
 // SharingWorkers is implemented by Workers that let calls share processes.
 type SharingWorkers interface {

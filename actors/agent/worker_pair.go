@@ -31,7 +31,7 @@ type pair struct {
 // Send passes calls to the worker for their commit. A call for an older commit is always sent
 // alone.
 func (p *pair) Send(some ...Work) error {
-	if len(some) == 0 || some[0].pinned == nil {
+	if len(some) == 0 || pinnedOf(&some[0]) == nil {
 		return p.Worker.Send(some...)
 	}
 	p.mu.Lock()
@@ -40,7 +40,7 @@ func (p *pair) Send(some ...Work) error {
 	if p.ending || p.ended {
 		return messages.Errorf(messages.Unavailable, "send call", work.Call.String(), "the worker has exited")
 	}
-	w, ready, err := p.pool.borrow(work.pinned, p)
+	w, ready, err := p.pool.borrow(pinnedOf(&work), p)
 	if err != nil {
 		return err
 	}

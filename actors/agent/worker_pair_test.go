@@ -38,7 +38,7 @@ func (w *recordingWorker) Used() (int64, time.Duration) { return 100, 0 }
 func (w *recordingWorker) ends(reason string) { w.events(Exited{Reason: reason}) }
 
 func olderWork(commit string, attempt uint32) Work {
-	return Work{Attempt: attempt, pinned: &pinnedCode{key: environmentKey{commit: commit}, environment: messages.Environment{Commit: commit}}}
+	return Work{Attempt: attempt, Pinned: &pinnedCode{key: environmentKey{commit: commit}, environment: messages.Environment{Commit: commit}}}
 }
 
 // A pinned worker starts with the first call, serves later ones, and exits after a minute without
@@ -69,7 +69,7 @@ func TestOlderCommitRunsInPinnedWorker(t *testing.T) {
 		run(olderWork("c1", 2))
 		other.events(&Done{Attempt: 2})
 		run(Work{Attempt: 3})
-		if len(all.started) != 2 || len(other.sent) != 2 || len(own.sent) != 1 || !slices.Equal(heard, []string{"*agent.Done", "*agent.Done"}) {
+		if len(all.started) != 2 || len(other.sent) != 2 || len(own.sent) != 1 || !slices.Equal(heard, []string{"*contract.Done", "*contract.Done"}) {
 			t.Errorf("%d workers have started, of which one got %v and the other %v; heard was %v", len(all.started), own.sent, other.sent, heard)
 		}
 		time.Sleep(pinnedIdleTimeout - time.Second)
@@ -168,7 +168,7 @@ func TestPinnedWorkerObeysMaxCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := new(twoWorkers)
 		pool, work := newPinnedPool(all, 0), olderWork("c1", 1)
-		work.pinned.limits.calls = 2
+		pinnedOf(&work).limits.calls = 2
 		for call := 1; call <= 2; call++ {
 			if w := runPinned(t, pool, all, work); w.killed.Load() != (call == 2) {
 				t.Errorf("after call %d: killed = %t", call, w.killed.Load())

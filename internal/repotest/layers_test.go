@@ -37,6 +37,7 @@ var layers = []layer{
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
+	{name: "contract", folders: "internal/worker/contract", imports: "messages blob"},
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
 	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state"},
 	{name: "query", folders: "internal/node/query", imports: "messages kv records state"},
@@ -45,8 +46,8 @@ var layers = []layer{
 
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery"},
-	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob formats query export"},
-	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob formats gosdk"},
+	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats query export"},
+	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob contract formats gosdk"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
 	{name: "client", folders: "client", imports: "messages goroutines discovery"},

@@ -15,14 +15,6 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Blobs connects attempts to their node's blob store.
-type Blobs interface {
-	Store() *blob.Store
-	// Lifetime returns a context that ends when an attempt's outcome is committed or abandoned.
-	// The attempt's new blobs stay staged until then.
-	Lifetime(call messages.CallID, attempt uint32) context.Context
-}
-
 const (
 	blobHeader = 8 + 4 + 1 // sequence number, the blob's number, whether this is its last frame
 	blobChunk  = 1 << 20   // the maximum data in a blob frame

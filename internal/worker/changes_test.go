@@ -40,7 +40,7 @@ func TestContextFollowsTheArguments(t *testing.T) {
 			Kind: messages.FunctionKind_FUNCTION_DURABLE, Turn: turn},
 	} {
 		w.Function, w.Socket = "f", "s"
-		frame, err := appendCall(nil, 0, &w)
+		frame, err := appendCall(nil, &sent{seq: 0}, &w)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,12 +24,12 @@ type (
 	responsive struct{} // its event loop has responded to an overdue frame
 )
 
-func (alone) event()      {}
-func (said) event()       {}
-func (waits) event()      {}
-func (goes) event()       {}
-func (resumed) event()    {}
-func (responsive) event() {}
+func (alone) WorkerEvent()      {}
+func (said) WorkerEvent()       {}
+func (waits) WorkerEvent()      {}
+func (goes) WorkerEvent()       {}
+func (resumed) WorkerEvent()    {}
+func (responsive) WorkerEvent() {}
 
 func (d *dialogue) concurrentEvent(kind byte, body []byte) (Event, error) {
 	seq := binary.BigEndian.Uint64(body)
@@ -71,4 +71,14 @@ func (d *dialogue) nextSeq() uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.next
+}
+
+// frameSize returns the size of a call's frame, or 0 if the call has completed.
+func (d *dialogue) frameSize(seq uint64) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i := d.place(seq); i >= 0 {
+		return d.sent[i].size
+	}
+	return 0
 }

@@ -16,7 +16,7 @@ import (
 // contextPrefix precedes the function name of a call that has a context.
 const contextPrefix = "@"
 
-func (w *Work) hasContext() bool {
+func hasContext(w *Work) bool {
 	return w.Kind != messages.FunctionKind_FUNCTION_PLAIN || len(w.Checkpoint) > 0
 }
 

@@ -22,8 +22,8 @@ const MaxSent = 4 * messages.MaxWindow
 // dialogue is what the node says to a worker and what it hears from it, whatever
 // carries the frames.
 type dialogue struct {
-	requests  func(seq uint64, works []Work) (n int, err error) // sends them, numbered from seq on; n: so many; must not block
-	notify    func(frame []byte)                                // sends a frame that has no response; must not block
+	requests  func([]sent, []Work) (n int, err error) // sends the first n works, as appendCalls encodes them; must not block
+	notify    func(frame []byte)                      // sends a frame that has no response; must not block
 	marks     marks
 	completes func(d *Done, of sent, fresh bool) // adds to an answer what did not come with it; fresh: it is the first of those read together
 	together  bool                               // works run side by side, and are answered as they end
@@ -57,6 +57,8 @@ type sent struct {
 	seq      uint64
 	call     messages.CallID
 	attempt  uint32
+	size     int  // of its frame
+	hasLimit bool // its frame includes the time limit
 	begun    bool
 	stays    bool // it cannot be taken back
 	recalled bool // it will not begin, and nobody waits for it
@@ -79,19 +81,14 @@ type sent struct {
 // before the module is imported.
 func (d *dialogue) Send(works ...Work) error {
 	for i := range works {
-		w := &works[i]
-		if w.stays = false; w.Tracking.IsZero() {
+		if w := &works[i]; w.Tracking.IsZero() {
 			w.Tracking = w.Call
 		}
-		w.hasLimit = d.deadlines && w.TimeLimit > 0
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.over {
 		return refused(works, messages.Unavailable, "the worker has exited")
-	}
-	if d.fewMarks && len(works) > 0 && len(d.sent) == 0 && d.next > 0 {
-		works[0].stays = true // the worker has answered all before, so this waits neither for a call nor for the import
 	}
 	room := len(works)
 	if !d.pooled {
@@ -104,14 +101,18 @@ func (d *dialogue) Send(works ...Work) error {
 			return refused(works, messages.Unavailable, "the worker %s", d.reason)
 		}
 	}
-	n, err := d.requests(d.next, works[:room])
+	first := len(d.sent)
+	for i := range works[:room] {
+		w := &works[i]
+		stays := d.fewMarks && len(d.sent) == 0 && d.next > 0 // it waits neither for a call nor for the import
+		d.sent = append(d.sent, sent{seq: d.next + uint64(i), call: w.Call, attempt: w.Attempt, stays: stays, hasLimit: d.deadlines && w.TimeLimit > 0,
+			blobs: w.Blobs, inputs: w.Inputs, readMap: w.ReadMap})
+	}
+	n, err := d.requests(d.sent[first:], works[:room])
 	for _, w := range works[n:room] {
 		d.inputs.remove(w.Inputs)
 	}
-	for _, w := range works[:n] {
-		d.sent = append(d.sent, sent{seq: d.next, call: w.Call, attempt: w.Attempt, stays: w.stays, blobs: w.Blobs, inputs: w.Inputs, readMap: w.ReadMap})
-		d.next++
-	}
+	d.sent, d.next = slices.Delete(d.sent, first+n, len(d.sent)), d.next+uint64(n)
 	if err == nil && room < len(works) {
 		err = refused(works[room:], messages.Exhausted, "the worker is busy: it already has %d calls", MaxSent)
 	}

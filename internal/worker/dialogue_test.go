@@ -11,7 +11,7 @@ import (
 // pooledDialogue returns a dialogue whose worker has received n calls.
 func pooledDialogue(t *testing.T, n int) (*dialogue, *ownMarks) {
 	marks := &ownMarks{}
-	d := &dialogue{together: true, pooled: true, marks: marks, requests: func(_ uint64, works []Work) (int, error) { return len(works), nil }}
+	d := &dialogue{together: true, pooled: true, marks: marks, requests: func(_ []sent, works []Work) (int, error) { return len(works), nil }}
 	sendCalls(t, d, n)
 	return d, marks
 }

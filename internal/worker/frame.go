@@ -170,15 +170,28 @@ func (h hello) append(b []byte) ([]byte, error) {
 	return append(b, body...), nil
 }
 
+// appendCalls encodes works up to the first that fails, and returns their number. It sets the size in
+// each one's record.
+func appendCalls(b []byte, records []sent, works []Work) (_ []byte, n int, err error) {
+	for i := range works {
+		start := len(b)
+		if b, err = appendCall(b, &records[i], &works[i]); err != nil {
+			return b, i, err
+		}
+		records[i].size = len(b) - start
+	}
+	return b, len(works), nil
+}
+
 // appendCall encodes a work under its sequence number. What is mostly as it was
 // for the work before, the target, stands together: the runner compares it at
 // once. The arguments are one JSON text, for which one scan is enough: a list of
 // the positional ones, and last an object of the named ones. Each was found to be
 // JSON when it came into the system.
-func appendCall(b []byte, seq uint64, w *Work) ([]byte, error) {
+func appendCall(b []byte, as *sent, w *Work) ([]byte, error) {
 	const most = 1<<16 - 1
 	prefix := ""
-	if w.hasContext() {
+	if hasContext(w) {
 		prefix = contextPrefix
 	}
 	function := len(prefix) + len(w.Function)
@@ -188,11 +201,11 @@ func appendCall(b []byte, seq uint64, w *Work) ([]byte, error) {
 	}
 	b = slices.Grow(b, 4+callHeader+target+w.Arguments.Inline()+32)
 	kind := frameCall
-	if w.stays {
+	if as.stays {
 		kind = frameStays
 	}
 	b = append(b, 0, 0, 0, 0, kind) // the length comes last
-	b = binary.BigEndian.AppendUint64(b, seq)
+	b = binary.BigEndian.AppendUint64(b, as.seq)
 	b = w.Call.Append(b)
 	b = w.Tracking.Append(b)
 	b = binary.BigEndian.AppendUint32(b, uint32(target))
@@ -206,7 +219,7 @@ func appendCall(b []byte, seq uint64, w *Work) ([]byte, error) {
 	if w.Trace != "" { // behind a byte that no socket's name has
 		b = append(append(b, 0), w.Trace...)
 	}
-	if w.hasLimit {
+	if as.hasLimit {
 		b = appendTimeLimit(b, w)
 		binary.BigEndian.PutUint32(b[begin+callHeader:], uint32(len(b)-begin-4-callHeader))
 	}
@@ -341,7 +354,7 @@ func decodeAnswer(kind byte, body []byte) (seq uint64, d *Done, err error) {
 	}
 	if kind == frameResult {
 		d.Outcome, d.Result = messages.Outcome_OK, body[resultHeader:]
-	} else if err := d.decode(body); err != nil {
+	} else if err := decodeDone(d, body); err != nil {
 		return 0, nil, err
 	}
 	if d.Outcome == messages.Outcome_OK && d.Miss == 0 && !messages.IsJSON(d.Result) && !messages.IsJSON(d.Tree) {
@@ -357,8 +370,8 @@ const answeredTree messages.Outcome = 100
 // missed is the outcome on the wire of a turn for which the runner needs more of the journal.
 const missed messages.Outcome = 101
 
-// decode reads what a frame of type Done has and one of type Result has not.
-func (d *Done) decode(body []byte) (err error) {
+// decodeDone reads what a frame of type Done has and one of type Result has not.
+func decodeDone(d *Done, body []byte) (err error) {
 	var texts [7][]byte
 	lengths, rest := body[resultHeader+1:], body[doneHeader:]
 	for i := range texts {

@@ -16,7 +16,7 @@ func BenchmarkCallFrame(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		var err error
-		if buffer, err = appendCall(buffer[:0], 7, w); err != nil {
+		if buffer, err = appendCall(buffer[:0], &sent{seq: 7}, w); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -18,7 +18,7 @@ func TestCallFrameBytesArePinned(t *testing.T) {
 	w := &Work{Call: messages.NewCallID("a", 1, 0), Tracking: messages.NewCallID("b", 1, 0), Attempt: 3, Function: "f", Socket: "s",
 		Tries: 2, Crashes: 1, Lost: 1 << 20, MaxRetries: 5,
 		Arguments: &messages.Arguments{Positional: [][]byte{[]byte("1")}, Named: []*messages.NamedValue{{Name: "n", Value: []byte("2")}}}}
-	b, err := appendCall(nil, 7, w)
+	b, err := appendCall(nil, &sent{seq: 7}, w)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestNamesOfArgumentsArriveAsTheyAre(t *testing.T) {
 
 func TestCallOverTheBoundIsRefused(t *testing.T) {
 	w := &Work{Function: "f", Arguments: &messages.Arguments{Positional: [][]byte{make([]byte, MaxFrame)}}}
-	if b, err := appendCall(nil, 1, w); !errors.Is(err, messages.Exhausted) || len(b) != 0 {
+	if b, err := appendCall(nil, &sent{seq: 1}, w); !errors.Is(err, messages.Exhausted) || len(b) != 0 {
 		t.Errorf("%d bytes, %v", len(b), err)
 	}
 }

@@ -32,8 +32,8 @@ func dialogueOf(t *testing.T) (requests [][]byte) {
 	for i, w := range []Work{
 		work("a", "same", `1`), work("b", "same", `{"é":[1.5,null,true,9223372036854775809]}`), work("c", "same", `x="by name"`), work("d", "says"), work("e", "nothing"),
 	} {
-		w.Tracking, w.stays = w.Call, i == 2
-		frame, err := appendCall(nil, uint64(i)+1<<33, &w)
+		w.Tracking = w.Call
+		frame, err := appendCall(nil, &sent{seq: uint64(i) + 1<<33, stays: i == 2}, &w)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -289,7 +289,7 @@ func (l *Local) Close() {
 	os.RemoveAll(l.dir)
 }
 
-// JSON returns a call's argument list and its context, as the call frame has them.
-func (w *Work) JSON() (arguments, context []byte) {
+// CallJSON returns a call's argument list and its context, as the call frame has them.
+func CallJSON(w *Work) (arguments, context []byte) {
 	return appendArguments(nil, w.Arguments), appendContext(nil, w)
 }

@@ -253,7 +253,7 @@ func (p *loop) flush() {
 		seq := p.nextSeq()
 		err := p.Send(works...)
 		for end := p.nextSeq(); seq < end; seq++ {
-			l.seq, l.size, l, works = seq, works[0].size, l.next, works[1:]
+			l.seq, l.size, l, works = seq, p.frameSize(seq), l.next, works[1:]
 		}
 		if errors.Is(err, messages.Exhausted) { // no process would accept it
 			failed, w := l, &works[0]

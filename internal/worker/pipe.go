@@ -58,13 +58,8 @@ func (*Pipe) Used() (memory int64, cpu time.Duration) { return 0, 0 }
 // Resume is for workers that lend their CPU, which those behind a Pipe never do.
 func (*Pipe) Resume() {}
 
-func (p *Pipe) calls(seq uint64, works []Work) (n int, err error) {
-	b := p.scratch[:0]
-	for n < len(works) && err == nil {
-		if b, err = appendCall(b, seq+uint64(n), &works[n]); err == nil {
-			n++
-		}
-	}
+func (p *Pipe) calls(records []sent, works []Work) (n int, err error) {
+	b, n, err := appendCalls(p.scratch[:0], records, works)
 	p.scratch = b
 	_, writeErr := p.to.Write(b)
 	return n, errors.Join(err, writeErr)

@@ -71,19 +71,12 @@ func (r *requests) frame(b []byte) {
 	r.send(b, true)
 }
 
-// calls sends works, numbered from seq on, with one write. Those before one that
+// calls sends works with one write. Those before one that
 // cannot be sent are sent, and it says how many.
-func (r *requests) calls(seq uint64, works []Work) (n int, err error) {
+func (r *requests) calls(records []sent, works []Work) (n int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	b := r.scratch[:0]
-	for n < len(works) && err == nil {
-		start := len(b)
-		if b, err = appendCall(b, seq+uint64(n), &works[n]); err == nil {
-			works[n].size = len(b) - start
-			n++
-		}
-	}
+	b, n, err := appendCalls(r.scratch[:0], records, works)
 	kept := cap(b) <= maxScratch
 	if kept {
 		r.scratch = b

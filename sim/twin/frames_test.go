@@ -74,7 +74,7 @@ func TestTheSimulatedWorkerSpeaksTheProtocol(t *testing.T) {
 
 // TestTheNextCallBeginsWithTheAnswer: one that is there already has no frame for its begin.
 func TestTheNextCallBeginsWithTheAnswer(t *testing.T) {
-	want := []string{"worker.Ready", "worker.Begun",
+	want := []string{"contract.Ready", "contract.Begun",
 		`done 7f402a2b-8ac9-8002-85c2-38c077620000 3 OK "join(a,2)", and the next begins`,
 		`done 7f402a2b-8ac9-8002-85c2-38c077620001 3 OK "join(a,2)"`}
 	if events, err := spoken(t, Sound, 2); err != nil || !slices.Equal(events, want) {

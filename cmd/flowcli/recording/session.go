@@ -228,7 +228,7 @@ func (s *Session) TypeMisfit(ctx context.Context, r *messages.Recording, f *Func
 	if !s.hasTypes() && s.config.Code.Language != messages.NodeJS { // a declaration can have a schema
 		return "", nil
 	}
-	arguments, _ := (&worker.Work{Arguments: r.Call.Arguments}).JSON()
+	arguments, _ := worker.CallJSON(&worker.Work{Arguments: r.Call.Arguments})
 	err = s.probe(ctx, &reason, "misfit", r.Function, f.Kind.Word(), string(arguments))
 	return reason, err
 }

@@ -10,28 +10,17 @@ import (
 	"github.com/elasticcode/flow/actors/agent"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
 // process is a worker as package worker has it.
-type process interface {
-	Send(...worker.Work) error
-	Recall() int
-	Resume()
-	Appended(call messages.CallID, attempt uint32)
-	Terminate(grace time.Duration)
-	Kill()
-	Fence(deadline time.Time)
-	PID() int
-	Dir() string
-	Used() (memory int64, cpu time.Duration)
-	Printed(*messages.PrintedQuery) *messages.PrintedAnswer
-}
+type process = contract.Worker
 
 // startWorker starts a worker as package worker does.
 type startWorker func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error)
 
-// Workers gives the actors what a launcher starts, in the actors' words.
+// Workers gives the actors what a launcher starts. It adds secrets, masks them in events, and parses manifests.
 type Workers struct {
 	start  startWorker
 	logger *slog.Logger
@@ -57,17 +46,14 @@ type Workers struct {
 }
 
 // Shared implements agent.SharingWorkers.
-func (w Workers) Shared(processor string) (all []agent.SharedProcess) {
-	var processes []worker.SharedProcess
-	if w.templates != nil {
-		processes = w.templates.Shared(processor)
-	} else if w.inProcess != nil {
-		processes = w.inProcess.Shared(processor)
+func (w Workers) Shared(processor string) []agent.SharedProcess {
+	switch {
+	case w.templates != nil:
+		return w.templates.Shared(processor)
+	case w.inProcess != nil:
+		return w.inProcess.Shared(processor)
 	}
-	for _, p := range processes {
-		all = append(all, agent.SharedProcess(p))
-	}
-	return all
+	return nil
 }
 
 // equip gives a worker that is about to start its secrets and its token. end takes the token back.
@@ -152,7 +138,7 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 				all = append(all, w.ready(manifest, err))
 				continue
 			}
-			all = append(all, eventOf(e))
+			all = append(all, e)
 			if _, ended := e.(worker.Exited); ended {
 				w.Alive.Add(-processes)
 				end()
@@ -178,7 +164,7 @@ func (w Workers) ready(m *messages.Manifest, err error) agent.Ready {
 	if err != nil {
 		return agent.Ready{Err: err}
 	}
-	return agent.Ready{Manifest: m}
+	return agent.Ready{Parsed: m}
 }
 
 // readFirstFrame returns the manifest that an app's worker has reported.
@@ -198,40 +184,4 @@ type workerProcess struct {
 
 func (p workerProcess) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
 	return p.masked.printed(p.process.Printed(q))
-}
-
-func (p workerProcess) Send(some ...agent.Work) error {
-	all := make([]worker.Work, len(some))
-	for i, w := range some {
-		all[i] = worker.Work{Call: w.Call, Attempt: w.Attempt, Function: w.Function,
-			Arguments: w.Arguments, Socket: w.Socket, Tracking: w.Tracking, Trace: w.Trace,
-			Maps: w.Maps, ReadMap: w.ReadMap,
-			Tries: w.Tries, Crashes: w.Crashes, Lost: w.Lost, MaxRetries: w.MaxRetries,
-			Kind: w.Kind, ActorID: w.ActorID, Subject: w.Subject, State: w.State, StateTag: w.StateTag, Checkpoint: w.Checkpoint, Turn: w.Turn,
-			RunAhead: w.RunAhead, After: w.After, SlowLoad: w.SlowLoad, Memory: w.Memory,
-			Blobs: w.Blobs, Inputs: w.Inputs, ImmediateAnswers: w.ImmediateAnswers, TimeLimit: w.TimeLimit, LimitStart: w.LimitStart}
-	}
-	return p.process.Send(all...)
-}
-
-func eventOf(e worker.Event) agent.Event {
-	switch e := e.(type) {
-	case worker.Begun:
-		return agent.Begun{Call: e.Call, Attempt: e.Attempt}
-	case worker.Lends:
-		return agent.Lends{}
-	case worker.Wants:
-		return agent.Wants{}
-	case worker.Append:
-		return agent.Append(e)
-	case *worker.Done:
-		return (*agent.Done)(e)
-	case worker.Exited:
-		exited := agent.Exited{Reason: e.Reason, Tail: e.Tail, Log: e.Log, Spared: e.Spared, Excess: e.Excess}
-		for _, d := range e.Unfinished {
-			exited.Unfinished = append(exited.Unfinished, (*agent.Done)(d))
-		}
-		return exited
-	}
-	return agent.Ready{}
 }

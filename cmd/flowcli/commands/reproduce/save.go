@@ -136,7 +136,7 @@ func (r *reproduction) encode(w worker.Work, code *code.LocalCode) ([]byte, erro
 	if call.Error != nil {
 		saved.Call["error"] = recording.Summary(call.Error)
 	}
-	saved.Arguments, saved.Context = w.JSON()
+	saved.Arguments, saved.Context = worker.CallJSON(&w)
 	saved.MapReads = json.RawMessage(r.recording.MapReads)
 	for _, path := range code.Paths {
 		saved.Code.Paths = append(saved.Code.Paths, relative(path))
