@@ -417,9 +417,10 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 	// No name is used twice: what was sent to a slot that has ended, or said of
 	// it to a partition, never meets another.
 	name := fmt.Sprintf("slot/%s/%d/%d", key.deployment, key.number, a.hired.Add(1))
-	produce := func() actor.Actor { return &slot{seat: st} }
+	grants := new(grantState)
+	produce := func() actor.Actor { return newSlot(st, grants) }
 	if isWide(key) {
-		produce = func() actor.Actor { return newWideSlot(st) }
+		produce = func() actor.Actor { return newWideSlot(st, grants) }
 	}
 	pid, err := c.SpawnNamed(actor.PropsFromProducer(produce,
 		actor.WithSupervisor(a.system.OwnerStrategy), a.system.Answering(), a.system.OnPool()), name)

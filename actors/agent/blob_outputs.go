@@ -40,7 +40,7 @@ func needsImport(text []byte) bool {
 }
 
 // blobsOf returns nil if an attempt's outcome can be proposed as the worker sent it.
-func (s *slot) blobsOf(l *lease, d *Done, c *messages.Complete) *outcomeBlobs {
+func (s *seat) blobsOf(l *lease, d *Done, c *messages.Complete) *outcomeBlobs {
 	needed := len(d.Artifacts) > 0 || d.BlobError != nil
 	eachValue(c, func(place *[]byte) { needed = needed || needsImport(*place) })
 	if !needed {
@@ -52,7 +52,7 @@ func (s *slot) blobsOf(l *lease, d *Done, c *messages.Complete) *outcomeBlobs {
 }
 
 // knownBlobs returns the blobs that an attempt has received.
-func (s *slot) knownBlobs(ctx context.Context, l *lease) *outcomeBlobs {
+func (s *seat) knownBlobs(ctx context.Context, l *lease) *outcomeBlobs {
 	return &outcomeBlobs{ctx: s.withAttempt(ctx, l.attempt), call: l.call, processor: s.job.processor, named: l.named, restored: messages.BlobsIn(l.start.Checkpoint)}
 }
 

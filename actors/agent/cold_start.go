@@ -45,89 +45,87 @@ type coldClaim struct {
 }
 
 // mayExchange reports whether the slot's worker is interchangeable with others of its code. A shared
-// process loads for all its slots, and a worker that needs units may not be loading at all. Lanes
-// have no claim of their own.
-func (s *slot) mayExchange() bool {
-	return s.job != nil && s.job.wide == nil && s.job.alone() && !s.job.needsUnits() && !s.stopping && s.next == nil && s.successor == nil
+// process loads for all its slots, and a worker that needs units may not be loading at all.
+func (w *slotWorker) mayExchange() bool {
+	return w.job != nil && !w.private && w.job.alone() && !w.job.needsUnits() && !w.stopping && w.next == nil && w.successor == nil
 }
 
-// askForWorker runs after each message. It lists the slot while its call waits for a slow start.
-func (s *slot) askForWorker(c actor.Context) {
-	cold := &s.cold
+// askForLoaded runs after each message. It lists the slot while its call waits for a slow start.
+func (w *slotWorker) askForLoaded(c actor.Context) {
+	cold := &w.cold
 	if cold.loading == nil && !cold.asks {
 		return
 	}
-	if !s.worker.hasOwner() || s.worker.isUp() || s.worker.isDismissed() || cold.loading != nil && cold.loading.generation <= s.stale {
+	if !w.state.hasOwner() || w.state.isUp() || w.state.isDismissed() || cold.loading != nil && cold.loading.generation <= w.stale {
 		cold.loading = nil
 	}
-	asks := cold.loading != nil && len(s.queue) > 0 && s.cpu.isHeld() && s.mayExchange()
+	asks := cold.loading != nil && w.queue.len() > 0 && w.cpu.state.isHeld() && w.mayExchange()
 	if asks {
 		if due := cold.loading.held.started.Add(slowStart); time.Now().Before(due) {
-			cold.alarm.Arm(s.system, c.Self(), due, &checkExchange{})
+			cold.alarm.Arm(w.system, c.Self(), due, &checkExchange{})
 			asks = false
 		}
 	}
 	if asks {
-		cold.waited = s.queue[0]
-		s.cpus.ask(coldClaim{s.claim, warm{cold.loading.held, s.job}, s.queue[0].call, time.Now()})
+		cold.waited = w.queue.first()
+		w.cpus.ask(coldClaim{w.claim, warm{cold.loading.held, w.job}, w.queue.first().call, time.Now()})
 	} else if cold.asks {
-		s.cpus.withdraw(s.claim)
+		w.cpus.withdraw(w.claim)
 	}
 	cold.asks = asks
 }
 
-func (s *slot) checkExchange(c actor.Context) {
-	s.cold.alarm.Disarm()
-	if s.worker.hasOwner() && !s.worker.isDismissed() && s.cpus.hasReceived(s.claim) {
-		s.dismiss(c, onReplace)
+func (e *executor) checkExchange(c actor.Context) {
+	e.worker.cold.alarm.Disarm()
+	if e.worker.state.hasOwner() && !e.worker.state.isDismissed() && e.cpus.hasReceived(e.claim) {
+		e.worker.dismiss(c, onReplace)
 		return
 	}
-	if s.job != nil && s.worker == workerReady {
-		s.feed(c)
+	if e.job != nil && e.worker.state == workerReady {
+		e.feed(c)
 	}
 }
 
-// owesWorker reports whether another slot's call should get this slot's worker before its own next call.
+// isOwed reports whether another slot's call should get this slot's worker before its own next call.
 // A home keeps its worker, which has the instances of its actors.
-func (s *slot) owesWorker() bool {
-	return s.cpus.asking.Load() > 0 && s.worker == workerReady && s.mayExchange() && !s.isHome && !s.isRecalling() && !s.reachedLimit() &&
-		!slices.Contains(s.queue[s.fed:], s.cold.waited) && s.cpus.isAsked(s.claim, s.job)
+func (w *slotWorker) isOwed() bool {
+	return w.cpus.asking.Load() > 0 && w.state == workerReady && w.mayExchange() && !w.home.active && !w.isRecalling() && !w.reachedLimit() &&
+		!slices.Contains(w.queue.waiting(), w.cold.waited) && w.cpus.isAsked(w.claim, w.job)
 }
 
-// giveWorker exchanges the idle worker for another slot's loading one, and reports whether it did.
-func (s *slot) giveWorker(c actor.Context) bool {
-	if s.fed > 0 || !s.owesWorker() {
+// give exchanges the idle worker for another slot's loading one, and reports whether it did.
+func (w *slotWorker) give(c actor.Context) bool {
+	if w.queue.fed > 0 || !w.isOwed() {
 		return false
 	}
-	taker := s.cpus.exchange(s.claim, warm{s.held, s.job})
+	taker := w.cpus.exchange(w.claim, warm{w.held, w.job})
 	if taker == nil {
 		return false
 	}
 	// Report the worker's new slot first, so that the agent's report does not change.
-	c.Send(c.Parent(), &slotStatus{slot: taker.Id, job: s.job, ready: true, pid: s.held.PID(), dir: s.held.Dir(), life: s.life})
+	c.Send(c.Parent(), &slotStatus{slot: taker.Id, job: w.job, ready: true, pid: w.held.PID(), dir: w.held.Dir(), life: w.life})
 	c.Send(taker, &checkExchange{})
-	s.dismiss(c, onReplace)
+	w.dismiss(c, onReplace)
 	return true
 }
 
 // ownReceived spawns the owner of the worker that the slot got in an exchange, and reports whether it did.
-func (s *slot) ownReceived(c actor.Context) bool {
-	if s.job.wide != nil {
+func (w *slotWorker) ownReceived(c actor.Context) bool {
+	if w.private {
 		return false
 	}
-	w := s.cpus.takeReceived(s.claim)
-	if w.workerHandle == nil {
+	received := w.cpus.takeReceived(w.claim)
+	if received.workerHandle == nil {
 		return false
 	}
-	if !w.job.same(s.job) || s.worker != workerNone {
-		w.discard()
+	if !received.job.same(w.job) || w.state != workerNone {
+		received.discard()
 		return false
 	}
-	if s.cpus.started(s.claim); !w.wasLoaded {
-		s.report(c, &slotStatus{})
+	if w.cpus.started(w.claim); !received.wasLoaded {
+		w.report(c, &slotStatus{})
 	}
-	s.own(c, s.workers, w.workerHandle)
-	s.feed(c)
+	w.own(c, w.workers, received.workerHandle)
 	return true
 }
 

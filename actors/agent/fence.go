@@ -37,7 +37,7 @@ func passed(deadline time.Time) bool { return !deadline.IsZero() && !time.Now().
 
 // fenceDeadline returns when the slot's worker must be killed, or the zero time if it is not fenced.
 // Before the first acknowledgement, the deadline is in the distant past.
-func (s *slot) fenceDeadline() time.Time {
+func (s *seat) fenceDeadline() time.Time {
 	if s.job.lostAfter == 0 {
 		return time.Time{}
 	}
@@ -46,7 +46,7 @@ func (s *slot) fenceDeadline() time.Time {
 
 // mayRun reports whether the slot can start calls: the partition has its timeout, and the deadline
 // has not passed.
-func (s *slot) mayRun() bool {
+func (s *seat) mayRun() bool {
 	return s.job.lostAfter == 0 || s.fence.granted == s.job.lostAfter && !passed(s.fenceDeadline())
 }
 
@@ -60,34 +60,39 @@ func (s *slot) confirmed(c actor.Context, m *confirmed) {
 		s.fence.lapsed = max(s.fence.lapsed, m.order)
 	}
 	s.fence.confirmed = m.sent
+	s.executor.worker.extendFence(c)
+	s.executor.feed(c)
+	s.granter.grant(c)
+}
+
+// extendFence passes the new deadline to the worker, or kills it if its call may have expired.
+func (w *slotWorker) extendFence(c actor.Context) {
 	switch {
-	case !s.worker.isUp():
-	case s.fed > 0 && s.queue[0].start.Order <= s.fence.lapsed:
-		s.end(c, replaced, 0)
+	case !w.state.isUp():
+	case w.queue.fed > 0 && w.queue.first().start.Order <= w.fence.lapsed:
+		w.end(c, replaced, 0)
 	default:
-		c.Send(s.owner, &extendFence{s.generation, s.fenceDeadline()})
+		c.Send(w.owner, &extendFence{w.generation, w.fenceDeadline()})
 	}
-	s.feed(c)
-	s.grant(c)
 }
 
 // releaseLapsed releases the leases that may have expired. Those that are with the worker are
 // released after it has exited.
-func (s *slot) releaseLapsed(c actor.Context) {
-	if s.fence.lapsed == 0 {
+func (e *executor) releaseLapsed(c actor.Context) {
+	if e.fence.lapsed == 0 {
 		return
 	}
-	kept := slices.DeleteFunc(s.queue[s.fed:], func(l *lease) bool {
-		lapsed := l.start.Order <= s.fence.lapsed
+	kept := slices.DeleteFunc(e.queue.waiting(), func(l *lease) bool {
+		lapsed := l.start.Order <= e.fence.lapsed
 		if lapsed {
-			s.release(c, l, s.whyFenced())
+			e.release(c, l, e.whyFenced())
 		}
 		return lapsed
 	})
-	s.queue = s.queue[:s.fed+len(kept)]
+	e.queue.leases = e.queue.leases[:e.queue.fed+len(kept)]
 }
 
-func (s *slot) whyFenced() string {
+func (s *seat) whyFenced() string {
 	return "node " + s.name() + " could not reach the partition's leader within --lost-after"
 }
 

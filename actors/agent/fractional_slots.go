@@ -46,23 +46,23 @@ type occupancy struct{ atomic.Int64 }
 
 // publishOccupancy runs after each message.
 func (s *slot) publishOccupancy(c actor.Context) {
-	if s.job == nil || s.job.opened == nil || s.lane != nil {
+	if s.job == nil || s.job.opened == nil {
 		return
 	}
 	switch {
-	case len(s.queue) == 0 || s.starting():
+	case s.executor.queue.len() == 0 || s.executor.worker.isStarting():
 		s.occupied.Store(0)
 		return
-	case s.fed == 0 && s.cpu.isQueued() || s.measured.average >= slowAverage:
+	case s.executor.queue.fed == 0 && s.executor.cpu.state.isQueued() || s.executor.measured.average >= slowAverage:
 		s.occupied.Store(1)
-	case s.fed == 0:
+	case s.executor.queue.fed == 0:
 		s.occupied.Store(0)
-	case s.measured.average == 0 && s.key.number < minOpenSlots:
-		s.occupied.Store(s.since.Add(firstCallSlow).UnixNano())
-	case s.measured.average == 0: // slow calls have opened this slot
-		s.occupied.Store(s.since.Add(tooLong).UnixNano())
+	case s.executor.measured.average == 0 && s.key.number < minOpenSlots:
+		s.occupied.Store(s.executor.queue.since.Add(firstCallSlow).UnixNano())
+	case s.executor.measured.average == 0: // slow calls have opened this slot
+		s.occupied.Store(s.executor.queue.since.Add(tooLong).UnixNano())
 	default:
-		s.occupied.Store(s.since.Add(shortCallSlow).UnixNano())
+		s.occupied.Store(s.executor.queue.since.Add(shortCallSlow).UnixNano())
 	}
 	if s.job.opened.watched.CompareAndSwap(false, true) {
 		c.Send(c.Parent(), &occupancyDue{})

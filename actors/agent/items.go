@@ -42,7 +42,7 @@ type itemStream struct {
 	ctx     context.Context // ends when the remaining frames are not wanted
 	cancel  context.CancelFunc
 	slot    *actor.PID
-	wide    *actor.PID // the slot that has the lease, if slot is a lane
+	lessee  *actor.PID // as in seat
 	session string
 	group   messages.GroupID
 	known   *outcomeBlobs // the blobs that the attempt has received
@@ -121,7 +121,7 @@ func (t *itemStream) next(imported []Append) (m *messages.AppendItems, frames in
 	defer t.mu.Unlock()
 	t.imported += copy(t.frames[t.imported:], imported)
 	t.number++
-	m = &messages.AppendItems{Session: t.session, Slot: cmp.Or(t.wide, t.slot).Id, Call: t.call.Bytes(), Attempt: t.attempt.number, Number: t.number}
+	m = &messages.AppendItems{Session: t.session, Slot: cmp.Or(t.lessee, t.slot).Id, Call: t.call.Bytes(), Attempt: t.attempt.number, Number: t.number}
 	bytes := 0
 	for _, f := range t.frames[:t.imported] {
 		if bytes += len(f.Item); frames > 0 && (bytes > messages.MaxInline || len(m.Items) == messages.MaxAppendItems) {
@@ -199,48 +199,52 @@ func (t *itemStream) finish(c *messages.Complete) {
 }
 
 // appends passes the running attempt's frames to its stream.
-func (s *slot) appends(c actor.Context, m *appends) {
+func (e *executor) appends(c actor.Context, m *appends) {
 	a := attempt{m.frames[0].Call, m.frames[0].Attempt}
-	if m.generation != s.generation || !s.runs() || s.queue[0].attempt != a {
+	if m.generation != e.worker.generation || !e.queue.runs() || e.queue.first().attempt != a {
 		return
 	}
-	t := s.streams[a]
+	t := e.streams[a]
 	if t == nil {
-		t = &itemStream{crew: s.crew, attempt: a, slot: c.Self(), session: s.session, group: s.job.group}
-		if s.lane != nil {
-			t.wide = s.lane.wide
-		}
-		t.ctx, t.cancel = context.WithCancel(s.ctx)
-		t.known = s.knownBlobs(t.ctx, s.queue[0])
-		s.streams[a] = t
+		t = &itemStream{crew: e.crew, attempt: a, slot: c.Self(), lessee: e.lessee, session: e.session, group: e.job.group}
+		t.ctx, t.cancel = context.WithCancel(e.ctx)
+		t.known = e.knownBlobs(t.ctx, e.queue.first())
+		e.streams[a] = t
 	}
 	t.add(m.frames)
 }
 
 // isStreaming reports whether a stream belongs to the running attempt.
-func (s *slot) isStreaming(t *itemStream) bool {
-	return s.runs() && s.streams[s.queue[0].attempt] == t
+func (e *executor) isStreaming(t *itemStream) bool {
+	return e.queue.runs() && e.streams[e.queue.first().attempt] == t
 }
 
 // itemsBlocked lends the CPU of a blocked generator. The target may need it to make progress.
-func (s *slot) itemsBlocked(c actor.Context, m *itemsBlocked) {
-	if s.isStreaming(m.stream) && s.cpu.isHeld() {
-		s.lendCPU(c)
+func (e *executor) itemsBlocked(c actor.Context, m *itemsBlocked) {
+	if e.isStreaming(m.stream) && e.cpu.state.isHeld() {
+		e.lendCPU(c)
 	}
 }
 
 // itemsCommitted lets the runner continue as soon as it has a CPU.
-func (s *slot) itemsCommitted(c actor.Context, m *itemsCommitted) {
-	if s.isStreaming(m.stream) {
-		s.unacked = append(s.unacked, m.stream.attempt)
-		s.reclaimCPU(c)
+func (e *executor) itemsCommitted(c actor.Context, m *itemsCommitted) {
+	if e.isStreaming(m.stream) {
+		e.worker.unacked = append(e.worker.unacked, m.stream.attempt)
+		e.worker.reclaimCPU(c)
 	}
 }
 
 // itemsRejected stops an attempt whose lease has ended, or whose frames are invalid.
-func (s *slot) itemsRejected(c actor.Context, m *itemsRejected) {
-	if t := m.stream; s.isStreaming(t) {
-		s.abort(c, &messages.Abort{Session: t.session, Call: t.call.Bytes(), Attempt: t.attempt.number})
+func (e *executor) itemsRejected(c actor.Context, m *itemsRejected) {
+	if t := m.stream; e.isStreaming(t) {
+		e.abort(c, &messages.Abort{Session: t.session, Call: t.call.Bytes(), Attempt: t.attempt.number})
+	}
+}
+
+// dropStreams abandons the uncommitted frames of all attempts.
+func (s *seat) dropStreams() {
+	for a := range s.streams {
+		s.dropStream(a)
 	}
 }
 

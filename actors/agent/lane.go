@@ -6,17 +6,19 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// lane is the actor that runs one call of a wide slot. It is a slot of which the partition knows
-// nothing: its leases come from the wide slot, and it completes them in that slot's name.
-type lane struct{ slot }
+// lane is the actor that runs one call of a wide slot. It has an executor, but no granter. Its leases
+// come from the wide slot, and it completes them in that slot's name.
+type lane struct {
+	*seat
+	*laneLink
+	executor *executor
+}
 
 // laneLink connects a lane with its wide slot, and outlives the lane's panics.
 type laneLink struct {
-	wide *actor.PID
-	ref  *laneRef // identifies the lane to the wide slot
+	ref *laneRef // identifies the lane to the wide slot
 
 	received, reported uint64 // leases in total, and as of the last laneIdle
-	chain              string // names the actor whose calls run ahead here, or is empty
 	lent               bool   // it is counted in wideGroup.lent
 
 	nodeCPUs *nodeScheduler // nil once the lane uses it
@@ -38,92 +40,117 @@ type (
 	}
 )
 
-// laneSeat returns the seat of a new lane. Shared calls reserve no CPU, so a lane has a scheduler of
-// its own, which never makes it wait.
-func (w *wideSlot) laneSeat(self *actor.PID, ref *laneRef) *seat {
+// laneProducer returns the producer of a new lane. Shared calls reserve no CPU, so a lane has a
+// scheduler of its own, which never makes it wait.
+func (w *wideSlot) laneProducer(self *actor.PID, ref *laneRef) actor.Producer {
 	own := *w.crew
 	own.cpus = newNodeScheduler(w.system, 1)
-	return &seat{crew: &own, key: w.key, ledger: w.ledger, workerBlobs: w.workerBlobs, job: w.job, session: w.session, ctx: w.ctx, granted: 1,
-		streams: map[attempt]*itemStream{}, lane: &laneLink{wide: self, ref: ref, nodeCPUs: w.cpus}}
+	st := &seat{crew: &own, key: w.key, ledger: w.ledger, workerBlobs: w.workerBlobs, job: w.job, session: w.session, ctx: w.ctx, granted: 1,
+		streams: map[attempt]*itemStream{}, lessee: self}
+	link := &laneLink{ref: ref, nodeCPUs: w.cpus}
+	return func() actor.Actor {
+		l := &lane{seat: st, laneLink: link}
+		l.executor = newExecutor(st, l, workerPolicy{eager: true, private: true, skipManifest: true})
+		return l
+	}
 }
 
 func (l *lane) Receive(c actor.Context) {
+	l.handle(c)
+	e := l.executor
+	detached := e.worker.state == workerDetached
+	l.countLent(e.cpu.state.isLent() && !detached)
+	if e.queue.len() == 0 && l.stowing == 0 && l.reported != l.received && !detached {
+		l.reported = l.received
+		// After a crash, its owner may delay the next worker.
+		reusable := l.nodeCPUs != nil && e.worker.failures == 0 && (e.worker.state == workerReady || l.job.alone())
+		c.Send(l.lessee, &laneIdle{l.ref, l.received, reusable})
+	}
+}
+
+func (l *lane) handle(c actor.Context) {
+	defer l.executor.afterMessage(c)
 	switch m := c.Message().(type) {
 	case *lease:
 		l.accept(c, m)
 	case *laneAbort:
-		l.abort(c, m.abort)
-		l.leaveCPU(c)
-		l.tell()
+		l.executor.abort(c, m.abort)
+	case *messages.Panic:
+		panic(m.Reason)
 	case *actor.Started:
 		l.expect(c)
-		l.slot.Receive(c)
+		l.executor.begin(c)
+	case *actor.Terminated:
+		l.executor.reaped(c, m.Who)
+	case *actor.Stopped: // its outcomes and its ledger outlive it
+		l.dropStreams()
+		l.dropClaim()
 	default:
-		l.slot.Receive(c)
-	}
-	detached := l.worker == workerDetached
-	l.countLent(l.cpu.isLent() && !detached)
-	if link := l.lane; len(l.queue) == 0 && l.stowing == 0 && link.reported != link.received && !detached {
-		link.reported = link.received
-		// After a crash, its owner may delay the next worker.
-		c.Send(link.wide, &laneIdle{link.ref, link.received, link.nodeCPUs != nil && l.failures == 0 && (l.worker == workerReady || l.job.alone())})
+		l.executor.receive(c)
 	}
 }
 
 func (l *lane) accept(c actor.Context, m *lease) {
-	defer l.tell()
-	l.lane.received++
+	l.received++
 	if name := actorOf(m.start); m.start.RunAhead {
-		l.lane.chain = name.class + name.id
-	} else if len(l.queue) == 0 {
-		l.lane.chain = ""
+		l.chain = name.class + name.id
+	} else if l.executor.queue.len() == 0 {
+		l.chain = ""
 	}
-	l.measured.weigh(m.start.Inline())
-	l.insert(m)
-	l.feed(c)
-	l.grant(c)
-	l.leaveCPU(c)
+	l.executor.measured.weigh(m.start.Inline())
+	l.executor.insert(m)
+	l.executor.feed(c)
+	l.adjustWindow(c)
 }
 
 func (l *lane) countLent(lent bool) {
-	if lent == l.lane.lent {
+	if lent == l.lent {
 		return
 	}
-	if l.lane.lent = lent; lent {
+	if l.lent = lent; lent {
 		l.job.wide.lent.Add(1)
 	} else {
 		l.job.wide.lent.Add(-1)
 	}
 }
 
-// settleLane takes the place of a grant. It passes on the calls that cannot start on this lane soon.
-func (s *slot) settleLane(c actor.Context) {
-	s.measured.commit = s.outcomes.to(s.job.group).commitTime()
+// adjustWindow passes on the calls that cannot start on this lane soon.
+func (l *lane) adjustWindow(c actor.Context) {
+	e := l.executor
+	e.measured.commit = l.outcomes.to(l.job.group).commitTime()
 	switch {
-	case s.failures > 0 && !s.worker.isUp() && len(s.queue) > 0:
-		c.Send(s.lane.wide, &laneReturns{s.lane.ref, s.queue})
-		s.queue, s.overrun = nil, nil
-	case s.overrun != nil:
-		s.releaseBehind(c, max(s.fed, min(len(s.queue), 1)))
+	case e.worker.failures > 0 && !e.worker.state.isUp() && e.queue.len() > 0:
+		c.Send(l.lessee, &laneReturns{l.ref, e.queue.leases})
+		e.queue.clear()
+	case e.queue.overrun != nil:
+		e.releaseBehindOverrun(c)
 	}
 }
 
-// hasCPUFor reports whether a call may start. A call that is pinned to a commit without the setting
-// gets a process of its own, so its lane must wait for one of the node's CPUs.
-func (s *slot) hasCPUFor(c actor.Context, l *lease) bool {
-	if s.lane == nil || s.lane.nodeCPUs == nil || l.pinned == nil || l.pinned.environment.Concurrency > 0 {
+func (*lane) leasesEnded(actor.Context)      {} // Receive reports an idle lane
+func (l *lane) workerExited(c actor.Context) { l.adjustWindow(c) }
+func (l *lane) claimed(turn attempt)         { l.ledger.place(turn, l.ref) }
+
+// mayStart makes a call wait for one of the node's CPUs if it gets a process of its own. That happens if
+// it is pinned to a commit without the setting concurrency.
+func (l *lane) mayStart(c actor.Context, next *lease) bool {
+	if l.nodeCPUs == nil || next.pinned == nil || next.pinned.environment.Concurrency > 0 {
 		return true
 	}
-	s.moveCPU(onRelease)
-	s.cpus, s.lane.nodeCPUs, s.claim = s.lane.nodeCPUs, nil, nil
-	s.expect(c)
-	return s.hasCPU(c)
+	l.executor.cpu.move(onRelease)
+	l.cpus, l.nodeCPUs, l.claim = l.nodeCPUs, nil, nil
+	l.expect(c)
+	return l.executor.cpu.acquire(c)
 }
 
-// partitionSlot returns the slot by whose name the partition knows this seat's leases.
-func (s *seat) partitionSlot(self *actor.PID) *actor.PID {
-	if s.lane != nil {
-		return s.lane.wide
+// notStarted returns a call to the wide slot, because all processes are computing.
+func (l *lane) notStarted(c actor.Context, returned *lease) {
+	c.Send(l.lessee, &laneReturns{l.ref, []*lease{returned}})
+}
+
+// crashed releases the other calls, because a crash ends only one lease of a wide slot.
+func (l *lane) crashed(c actor.Context, behind []*lease) {
+	for _, other := range behind {
+		l.release(c, other, "the previous call crashed the worker")
 	}
-	return self
 }

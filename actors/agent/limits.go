@@ -113,14 +113,14 @@ func (o *owner) limitFailure() *messages.Failure {
 }
 
 // reachedLimit reports whether the worker must not take more calls.
-func (s *slot) reachedLimit() bool {
-	most := s.job.limits.calls
-	return s.worn || s.wasEvicted() || most > 0 && s.life != nil && s.life.calls.Load()+int64(s.fed) >= most
+func (w *slotWorker) reachedLimit() bool {
+	most := w.job.limits.calls
+	return w.worn || w.wasEvicted() || most > 0 && w.life != nil && w.life.calls.Load()+int64(w.queue.fed) >= most
 }
 
 // recycle replaces a worker that has reached a limit. It does so only between calls.
-func (s *slot) recycle(c actor.Context) {
-	if s.worker == workerReady && s.fed == 0 && !s.stopping && s.reachedLimit() {
-		s.dismiss(c, onReplace)
+func (w *slotWorker) recycle(c actor.Context) {
+	if w.state == workerReady && w.queue.fed == 0 && !w.stopping && w.reachedLimit() {
+		w.dismiss(c, onReplace)
 	}
 }

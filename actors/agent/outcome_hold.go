@@ -13,14 +13,14 @@ const (
 )
 
 // holdsOutcome reports whether the outcome of a call that has just left the queue may wait for the next.
-func (s *slot) holdsOutcome(l *lease) bool {
-	return len(s.queue) > 0 && s.isBatched(l) && s.isBatched(s.queue[0])
+func (e *executor) holdsOutcome(l *lease) bool {
+	return e.queue.len() > 0 && e.measured.isBatched(l) && e.measured.isBatched(e.queue.first())
 }
 
 // isBatched reports whether a call is a short method, or a short call on a slot that runs durable
 // functions. Their turns alternate with their children, so batches of turns alone would stay small.
-func (s *slot) isBatched(l *lease) bool {
-	return s.measured.average < pipelined && (l.isPlainMethod() || s.measured.durable > 0)
+func (w *window) isBatched(l *lease) bool {
+	return w.average < pipelined && (l.isPlainMethod() || w.durable > 0)
 }
 
 func (l *lease) isPlainMethod() bool { return l.start.Kind.Method() && !l.start.Kind.Durable() }

@@ -18,12 +18,12 @@ func (a *agent) printed(c actor.Context, q *messages.PrintedQuery) {
 	c.Respond(&messages.PrintedAnswer{})
 }
 
-func (s *slot) printed(c actor.Context) {
-	if !s.worker.hasOwner() {
+func (w *slotWorker) printed(c actor.Context) {
+	if !w.state.hasOwner() {
 		c.Respond(&messages.PrintedAnswer{})
 		return
 	}
-	c.Forward(s.owner)
+	c.Forward(w.owner)
 }
 
 func (o *owner) printed(c actor.Context, q *messages.PrintedQuery) {

@@ -13,8 +13,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// seat is what of a slot outlives its actor's panics. Only the actor's
-// incarnations use it, one after the other; the ledger has its own lock.
+// seat is the state that the parts of a slot or a lane share. It outlives the actor's panics. Only the
+// actor's incarnations use it, one after the other. The ledger has its own lock.
 type seat struct {
 	*crew
 	key    slotKey
@@ -28,30 +28,24 @@ type seat struct {
 	next     *job            // what it runs when the calls it holds have ended
 	session  string          // Invariant: ctx ends with it
 	ctx      context.Context // of its proposals
-	cancel   context.CancelFunc
 	stopping bool
 	why      string // it stops
 
 	claim  *claim // to the node's CPUs; nil before the first job
 	proven bool   // a worker has run with the job
 
-	granted   uint32     // window of the last grant that was answered
-	dirty     bool       // the partition may not have the window that granted says
-	asking    bool       // a grant is on its way
-	asked     time.Time  // when the last one was
-	exposed   bool       // a grant was proposed in this session: the partition may know the slot
-	announced bool       // the agent knows that one was answered
-	fenced    bool       // a crash is on its way: it closes the window, so no grant may overtake it
-	refusals  int        // of grants in a row, because the processor has too many slots
-	unask     func()     // gives up the grant that is on its way
-	ended     []*outcome // not told yet: what ends in the handling of one message is told together
-	stowing   int        // results on their way to the partition's log that are too large to go along with others
+	granted   uint32        // window of the last grant that was answered
+	roundTrip time.Duration // of that grant
+	fenced    bool          // a crash is on its way: it closes the window, so no grant may overtake it
+	ended     []*outcome    // not told yet: what ends in the handling of one message is told together
+	stowing   int           // results on their way to the partition's log that are too large to go along with others
 
 	streams map[attempt]*itemStream // of attempts that have appended and are not completed
 
 	fence fence
 
-	lane *laneLink // nil unless it is the seat of a lane
+	lessee *actor.PID // the slot by whose name the partition knows the leases; nil if it is this actor
+	chain  string     // as in outcome
 }
 
 // crew is what all slots of an agent share.
@@ -142,6 +136,21 @@ func (s *seat) expect(c actor.Context) {
 	s.cpus.change(s.claim, t)
 }
 
+// resetClaim releases the worker and the CPU that the actor had before a panic.
+func (s *seat) resetClaim() {
+	if s.claim != nil {
+		s.cpus.stopped(s.claim)
+		s.cpus.leave(s.claim)
+	}
+}
+
+// dropClaim removes a stopped actor from the scheduler.
+func (s *seat) dropClaim() {
+	if s.claim != nil {
+		s.cpus.quit(s.claim)
+	}
+}
+
 func jobOf(o *messages.Object) *job {
 	p := o.GetProcessor()
 	return &job{processor: o.Id, name: o.Name, group: messages.GroupID(p.Partition), commit: p.ResolvedCommit, object: p, echo: p.BuiltinEcho, workflows: p.Overrides,
@@ -197,103 +206,6 @@ func (j *job) same(other *job) bool {
 		j.kind == other.kind && j.environment.Concurrency == other.environment.Concurrency
 }
 
-// open begins a session: what was held in another is forgotten.
-func (s *seat) open(session string) {
-	s.close()
-	s.session = session
-	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.granted, s.dirty, s.asking, s.exposed, s.announced, s.fenced = 0, false, false, false, false, false
-	s.stowing, s.fence = 0, fence{}
-	clear(s.streams)
-}
-
-// close cancels the proposals that are in flight, and abandons all attempts.
-func (s *seat) close() {
-	if s.lane != nil { // its outcomes and its ledger outlive it
-		for a := range s.streams {
-			s.dropStream(a)
-		}
-		return
-	}
-	if s.cancel != nil {
-		s.cancel()
-	}
-	s.ledger.forget()
-}
-
-// answered tells a slot that a Complete has its answer, and nothing is held any
-// more, or that a crash has its answer.
-type answered struct {
-	session string
-	fence   bool
-	stale   bool // the crash: the partition knew nothing of the attempt
-}
-
-// completion is the outcome of an attempt that this seat held.
-type completion struct {
-	outcome
-	attempt
-	seat    *seat
-	self    *actor.PID
-	session string
-	refused bool // once: what is told now is small
-}
-
-// complete ends an attempt, after those that were ended before, and tries until
-// the partition has answered. The ledger holds the attempt until then.
-func (s *seat) complete(self *actor.PID, a attempt, c *messages.Complete) *outcome {
-	return s.completeWithBlobs(self, a, c, nil)
-}
-
-// completeWithBlobs is like complete. If blobs is not nil, the outcome's handles are imported first.
-func (s *seat) completeWithBlobs(self *actor.PID, a attempt, c *messages.Complete, blobs *outcomeBlobs) *outcome {
-	one := &completion{outcome: outcome{ctx: s.withAttempt(s.ctx, a), group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: s.partitionSlot(self), session: s.session}
-	one.who, one.claimedBy = one, s.ledger.claimOf(a)
-	c.Session, c.Slot, c.Call, c.Attempt = s.session, one.self.Id, one.call[:], a.number
-	if one.unordered = s.job.wide != nil; s.lane != nil {
-		one.chain = s.lane.chain
-	}
-	c.Jitter = uint32(s.chance(1000))
-	if len(s.streams) > 0 {
-		one.items = s.streams[a]
-		delete(s.streams, a)
-	}
-	if one.items == nil && (blobs != nil || large(c)) { // a slot must not wait for a full target while it holds a CPU
-		s.stowing++
-		one.stowed = func() { s.system.Tell(self, &stowed{one.session}) }
-	}
-	s.ended = append(s.ended, &one.outcome)
-	return &one.outcome
-}
-
-// answered hears what the partition says. With an error the session has ended, and
-// all it held with it.
-func (one *completion) answered(reply *messages.Reply, err error) {
-	s := one.seat
-	if reply.GetError() != nil {
-		s.system.Log.Warn("call outcome was rejected", "partition", one.group, "call", one.call, "attempt", one.number, "error", reply.Error.Err())
-		if one.sendFallback(reply.Error) {
-			return
-		}
-	}
-	if one.claims != nil {
-		one.claims.settle(reply)
-	}
-	held := s.ledger.drop(one.attempt)
-	if fence := one.complete.Outcome == messages.Outcome_CRASH && s.lane == nil; fence || held == 0 {
-		s.system.Tell(one.self, &answered{one.session, fence, err != nil || reply.GetError() != nil || reply.GetCompleted().GetStale()})
-	}
-}
-
-// tell sends what has ended.
-func (s *seat) tell() {
-	for len(s.ended) > 0 {
-		group, n := s.ended[0].group, 1
-		for n < len(s.ended) && s.ended[n].group == group {
-			n++
-		}
-		s.outcomes.to(group).send(s.ended[:n]...)
-		s.ended = s.ended[n:]
-	}
-	s.ended = nil
-}
+// startsOnDemand reports whether a slot needs no worker before a call, because it gets only the calls
+// that run alone.
+func (j *job) startsOnDemand() bool { return j.kind == messages.SlotKind_SLOT_ALONE }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -19,6 +20,17 @@ import (
 
 // maxWrites covers the writes that are not committed yet, and those of the last commit.
 const maxWrites = 2 * messages.MaxWindow
+
+// home reorders and releases the queued calls of such actors.
+type home struct {
+	*seat
+	queue *leaseQueue
+
+	active bool          // such a call has arrived
+	writes []*stateWrite // the latest ones, oldest first
+	waits  readerWaits
+	alarm  actors.AlarmClock // ends the wait of a call
+}
 
 // homeOverdue is the message that a slot sends itself when a call may have waited for too long.
 type homeOverdue struct{}
@@ -46,15 +58,15 @@ type stateVersion struct {
 func versionOf(l *lease) stateVersion { return stateVersion{actorOf(l.start), l.start.StateTag} }
 
 // noteReaderWait adds the time that the next lease has waited for a call that has just ended.
-func (s *slot) noteReaderWait(ended *Done) {
-	if len(s.queue) == 0 || !s.queue[0].isHomeReader() || ended.Changes.GetLoadTime() > 0 {
+func (h *home) noteReaderWait(ended *Done) {
+	if h.queue.len() == 0 || !h.queue.first().isHomeReader() || ended.Changes.GetLoadTime() > 0 {
 		return
 	}
-	if s.waits == nil || len(s.waits) >= maxWrites {
-		s.waits = readerWaits{}
+	if h.waits == nil || len(h.waits) >= maxWrites {
+		h.waits = readerWaits{}
 	}
-	if waited := min(time.Since(s.queue[0].arrived), time.Since(s.since)); waited > messages.SlowLoad {
-		s.waits[versionOf(s.queue[0])] += waited
+	if waited := min(time.Since(h.queue.first().arrived), time.Since(h.queue.since)); waited > messages.SlowLoad {
+		h.waits[versionOf(h.queue.first())] += waited
 	}
 }
 
@@ -73,18 +85,18 @@ func (l *lease) writesTo(reader *lease) bool {
 
 func sameActor(a, b *messages.Start) bool { return actorOf(a) == actorOf(b) }
 
-// arriveHome starts the wait of the lease at a position of the queue. A reader overtakes the writer
+// arrive starts the wait of the lease at a position of the queue. A reader overtakes the writer
 // that starts from the same state.
-func (s *slot) arriveHome(at int) {
-	l := s.queue[at]
-	l.arrived = time.Now()
+func (h *home) arrive(at int) {
+	l := h.queue.leases[at]
+	h.active, l.arrived = true, time.Now()
 	l.leaves = l.arrived.Add(time.Duration(l.start.HomeWait) * time.Millisecond)
 	if !l.isHomeReader() {
 		return
 	}
-	l.leaves = l.leaves.Add(-s.waits[versionOf(l)])
-	l.outdated = s.hasReplacedState(l)
-	waiting := s.queue[s.fed : at+1]
+	l.leaves = l.leaves.Add(-h.waits[versionOf(l)])
+	l.outdated = h.hasReplacedState(l)
+	waiting := h.queue.leases[h.queue.fed : at+1]
 	if i := slices.IndexFunc(waiting, func(w *lease) bool { return w.writesTo(l) && w.start.After == "" && !w.fetching }); i >= 0 {
 		copy(waiting[i+1:], waiting[i:])
 		waiting[i] = l
@@ -92,15 +104,15 @@ func (s *slot) arriveHome(at int) {
 }
 
 // hasReplacedState reports whether a write on this slot has replaced the state of a reader that arrives.
-func (s *slot) hasReplacedState(reader *lease) bool {
+func (h *home) hasReplacedState(reader *lease) bool {
 	name := actorOf(reader.start)
-	for _, w := range slices.Backward(s.writes) {
+	for _, w := range slices.Backward(h.writes) {
 		switch {
 		case w.replaced != reader.start.StateTag || w.actor != name:
-		case s.ledger.holds(w.attempt):
+		case h.ledger.holds(w.attempt):
 			return true
 		case slices.Contains(w.released, reader.call): // it returned with the same state, so the write did not commit
-			s.writes = slices.DeleteFunc(s.writes, func(o *stateWrite) bool { return o.replaced == w.replaced && o.actor == name })
+			h.writes = slices.DeleteFunc(h.writes, func(o *stateWrite) bool { return o.replaced == w.replaced && o.actor == name })
 			return false
 		default:
 			w.released = append(w.released, reader.call)
@@ -111,12 +123,12 @@ func (s *slot) hasReplacedState(reader *lease) bool {
 }
 
 // wrote records a method's write, and marks the readers whose state it has replaced.
-func (s *slot) wrote(l *lease, changes *messages.Changes) {
-	if len(s.writes) == maxWrites {
-		s.writes = s.writes[1:]
+func (h *home) wrote(l *lease, changes *messages.Changes) {
+	if len(h.writes) == maxWrites {
+		h.writes = h.writes[1:]
 	}
-	s.writes = append(s.writes, &stateWrite{attempt: l.attempt, actor: actorOf(l.start), replaced: cmp.Or(changes.GetBase(), l.start.StateTag)})
-	for _, reader := range s.queue[s.fed:] {
+	h.writes = append(h.writes, &stateWrite{attempt: l.attempt, actor: actorOf(l.start), replaced: cmp.Or(changes.GetBase(), l.start.StateTag)})
+	for _, reader := range h.queue.waiting() {
 		if reader.isHomeReader() && l.writesTo(reader) {
 			reader.outdated = true
 		}
@@ -124,25 +136,25 @@ func (s *slot) wrote(l *lease, changes *messages.Changes) {
 }
 
 // awaitsWrite reports whether the next lease for the worker is a reader that must not run yet.
-func (s *slot) awaitsWrite() bool {
-	l := s.queue[s.fed]
-	return l.isHomeReader() && (l.outdated || s.hasWriterBefore(s.fed))
+func (h *home) awaitsWrite() bool {
+	l := h.queue.next()
+	return l.isHomeReader() && (l.outdated || h.hasWriterBefore(h.queue.fed))
 }
 
-func (s *slot) hasWriterBefore(at int) bool {
-	return slices.ContainsFunc(s.queue[:at], func(w *lease) bool { return w.writesTo(s.queue[at]) })
+func (h *home) hasWriterBefore(at int) bool {
+	return slices.ContainsFunc(h.queue.leases[:at], func(w *lease) bool { return w.writesTo(h.queue.leases[at]) })
 }
 
-// tendHome releases the calls that need a newer state, and those that have waited for too long.
-func (s *slot) tendHome(c actor.Context) {
-	if !s.isHome {
+// tend releases the calls that need a newer state, and those that have waited for too long.
+func (h *home) tend(c actor.Context) {
+	if !h.active {
 		return
 	}
 	now, next := time.Now(), time.Time{}
-	for i := s.fed; i < len(s.queue); i++ {
-		switch l := s.queue[i]; {
-		case l.outdated && !s.hasWriterBefore(i):
-			s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: messages.Outcome_RELEASED, Outdated: true, Failure: &messages.Failure{Message: "the actor's state has changed"}})
+	for i := h.queue.fed; i < h.queue.len(); i++ {
+		switch l := h.queue.leases[i]; {
+		case l.outdated && !h.hasWriterBefore(i):
+			h.complete(c.Self(), l.attempt, &messages.Complete{Outcome: messages.Outcome_RELEASED, Outdated: true, Failure: &messages.Failure{Message: "the actor's state has changed"}})
 		case l.leaves.IsZero() || i == 0:
 			continue
 		case l.leaves.After(now):
@@ -150,27 +162,16 @@ func (s *slot) tendHome(c actor.Context) {
 				next = l.leaves
 			}
 			continue
-		case i < int(s.granted): // any call could wait here
+		case i < int(h.granted): // any call could wait here
 			continue
 		default:
-			delete(s.waits, versionOf(l))
-			s.release(c, l, "the worker that has loaded the actor is busy")
+			delete(h.waits, versionOf(l))
+			h.release(c, l, "the worker that has loaded the actor is busy")
 		}
-		s.queue = slices.Delete(s.queue, i, i+1)
+		h.queue.leases = slices.Delete(h.queue.leases, i, i+1)
 		i--
 	}
 	if !next.IsZero() {
-		s.homeWait.Arm(s.system, c.Self(), next, &homeOverdue{})
+		h.alarm.Arm(h.system, c.Self(), next, &homeOverdue{})
 	}
-}
-
-// keepsWaiting reports whether a call stays behind a slow one.
-func (s *slot) keepsWaiting(l *lease) bool {
-	if s.granted == 0 || s.stopping || !s.mayRun() {
-		return false
-	}
-	if l.start.After != "" { // no other slot could start it before its predecessors
-		return s.queue[0].start.RunAhead && sameActor(s.queue[0].start, l.start)
-	}
-	return !s.cpu.isLent() && time.Now().Before(l.leaves) // a call that lends its CPU may be waiting for this one
 }

@@ -100,15 +100,15 @@ func TestParallelReadersGetASecondWorkerOnceTheirWaitsAddUp(t *testing.T) {
 
 // A lease can reach the slot after the reply to a later commit.
 func TestLateReaderOfAReplacedStateIsOutdated(t *testing.T) {
-	s := &slot{seat: &seat{ledger: newLedger()}}
+	s := &home{seat: &seat{ledger: newLedger()}, queue: new(leaseQueue)}
 	leaseOf := func(call, actor, tag string, kind messages.FunctionKind) *lease {
 		return &lease{attempt: attempt{messages.NewCallID(call, 1, 0), 1}, start: &messages.Start{Function: "Model.f", ActorId: actor, StateTag: tag, Kind: kind, HomeWait: 300}}
 	}
 	reads := func(call, actor, tag string, outdated bool) {
 		t.Helper()
 		l := leaseOf(call, actor, tag, messages.FunctionKind_FUNCTION_READONLY_METHOD)
-		s.queue = []*lease{l}
-		if s.arriveHome(0); l.outdated != outdated {
+		s.queue.leases = []*lease{l}
+		if s.arrive(0); l.outdated != outdated {
 			t.Errorf("%s reads %s of %s: outdated is %v", call, tag, actor, l.outdated)
 		}
 	}

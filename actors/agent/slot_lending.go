@@ -2,75 +2,64 @@ package agent
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// A function needs no CPU while it waits for the result of another call. If it held its CPU,
-// functions that call functions could hold all CPUs and deadlock.
+// These methods pause and resume the worker when its CPU goes to other slots.
 
-// lend handles a call that waits for another.
-func (s *slot) lend(c actor.Context, m *lends) {
-	if m.generation != s.generation || !s.cpu.isHeld() || s.fed == 0 {
-		return
+// yieldCPU yields the CPU when it is a queued slot's turn. The slot starts no more calls, and recalls
+// those that the worker has not started.
+func (w *slotWorker) yieldCPU(c actor.Context) {
+	if w.cpu.state.isHeld() && !w.cpu.state.isYielding() && w.cpus.mustYield(w.claim) {
+		w.cpu.move(onYield)
+		if w.queue.fed > 0 {
+			w.recall(c)
+		}
 	}
-	if s.lendCPU(c) {
-		c.Send(c.Parent(), &crowded{s.job.processor})
-	}
-}
-
-// lendCPU releases the CPU to other slots, and reports whether all of the processor's slots are
-// waiting. It recalls the calls queued behind the running one, which would otherwise start without
-// a CPU or wait for a long time.
-func (s *slot) lendCPU(c actor.Context) (allWait bool) {
-	s.moveCPU(onLend)
-	s.overrun = s.queue[0]
-	s.recall(c)
-	s.grant(c)
-	return s.cpus.lend(s.claim)
 }
 
 // takeBack handles a call whose wait for another is over.
-func (s *slot) takeBack(c actor.Context, m *wantsCPU) {
-	if m.generation != s.generation {
+func (w *slotWorker) takeBack(c actor.Context, m *wantsCPU) {
+	if m.generation != w.generation {
 		return
 	}
-	s.wanting = true
-	s.reclaimCPU(c)
+	w.wanting = true
+	w.reclaimCPU(c)
 }
 
 // reclaimCPU resumes the running call as soon as a CPU is available.
-func (s *slot) reclaimCPU(c actor.Context) {
-	if !s.cpu.isLent() {
-		s.wake(c)
+func (w *slotWorker) reclaimCPU(c actor.Context) {
+	if !w.cpu.state.isLent() {
+		w.wake(c)
 		return
 	}
-	s.moveCPU(onReclaim)
-	if s.fed == 0 || s.cpus.take(s.claim, s.queue[0].call) {
-		s.resume(c)
+	w.cpu.move(onReclaim)
+	if w.queue.fed == 0 || w.cpus.take(w.claim, w.queue.first().call) {
+		w.resume(c)
 	}
 }
 
-func (s *slot) resume(c actor.Context) {
-	s.moveCPU(onResume)
-	s.wake(c)
-}
-
-// wake sends the responses that the worker is waiting for. Each request needs exactly one.
-func (s *slot) wake(c actor.Context) {
-	if s.worker.isUp() {
-		if s.wanting {
-			c.Send(s.owner, &resume{s.generation})
-		}
-		for _, a := range s.unacked {
-			c.Send(s.owner, &appended{s.generation, a})
-		}
-	}
-	s.wanting, s.unacked = false, s.unacked[:0]
+func (w *slotWorker) resume(c actor.Context) {
+	w.cpu.move(onResume)
+	w.wake(c)
 }
 
 // unlend ends a loan. The running call can complete while its CPU is lent.
-func (s *slot) unlend(c actor.Context) {
-	if !s.cpu.isLent() {
+func (w *slotWorker) unlend(c actor.Context) {
+	if !w.cpu.state.isLent() {
 		return
 	}
-	s.wake(c)
-	s.moveCPU(onRelease)
-	s.cpus.leave(s.claim)
+	w.wake(c)
+	w.cpu.move(onRelease)
+	w.cpus.leave(w.claim)
+}
+
+// wake sends the responses that the worker is waiting for. Each request needs exactly one.
+func (w *slotWorker) wake(c actor.Context) {
+	if w.state.isUp() {
+		if w.wanting {
+			c.Send(w.owner, &resume{w.generation})
+		}
+		for _, a := range w.unacked {
+			c.Send(w.owner, &appended{w.generation, a})
+		}
+	}
+	w.wanting, w.unacked = false, w.unacked[:0]
 }

@@ -19,12 +19,12 @@ type olderReady struct {
 // isOlder reports whether a call needs a different commit than the slot's worker runs. That happens
 // if the code was replaced after the call's workflow or durable call started, or if the call belongs
 // to a canary.
-func (s *slot) isOlder(l *lease) bool { return l.start.Code != nil && l.start.Commit != s.job.commit }
+func (r *loader) isOlder(l *lease) bool { return l.start.Code != nil && l.start.Commit != r.job.commit }
 
 // untilOtherCode returns how many calls the worker may hold. A call for an older commit runs alone.
-func (s *slot) untilOtherCode(depth int) int {
-	for i, l := range s.queue[:min(depth, len(s.queue))] {
-		if s.isOlder(l) {
+func (r *loader) untilOtherCode(depth int) int {
+	for i, l := range r.queue.leases[:min(depth, r.queue.len())] {
+		if r.isOlder(l) {
 			return max(i, 1)
 		}
 	}
@@ -33,33 +33,33 @@ func (s *slot) untilOtherCode(depth int) int {
 
 // prepareOlder builds the environment for the call at the head of the queue. It reports whether the
 // environment is ready, which it is if the pool has a worker for it.
-func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
-	if s.fed > 0 || l.fetching {
+func (r *loader) prepareOlder(self *actor.PID, l *lease) (ready bool) {
+	if r.queue.fed > 0 || l.fetching {
 		return false
 	}
-	p := proto.CloneOf(s.job.object)
+	p := proto.CloneOf(r.job.object)
 	l.start.Code.PutInto(p)
-	code := &pinnedCode{key: keyOf(s.job.processor, p), limits: s.job.limits, canary: l.start.Canary}
-	if code.environment, ready = s.pinned.prepared(code.key); ready {
-		s.pin(l, code)
+	code := &pinnedCode{key: keyOf(r.job.processor, p), limits: r.job.limits, canary: l.start.Canary}
+	if code.environment, ready = r.pinned.prepared(code.key); ready {
+		r.pin(l, code)
 		return true
 	}
 	l.fetching = true
-	session := s.ctx
-	s.pool.Do(func() {
+	session := r.ctx
+	r.pool.Do(func() {
 		m := &olderReady{lease: l, code: code}
-		code.environment, m.err = s.code.Prepare(withProcessor(session, code.key.processor), p, func(string) {})
+		code.environment, m.err = r.code.Prepare(withProcessor(session, code.key.processor), p, func(string) {})
 		code.environment.Processor, code.environment.Resources = code.key.processor, resourceRequest(code.key, p)
 		code.environment.Code = code.key.code()
-		s.system.Tell(self, m)
+		r.system.Tell(self, m)
 	})
 	return false
 }
 
 // pin gives a lease its prepared commit. The setting concurrency of that commit applies.
-func (s *slot) pin(l *lease, code *pinnedCode) {
-	code.environment = atLevel(code.environment, s.level)
-	if sharing := s.job.sharingOf(code.key, &code.environment); sharing != nil {
+func (r *loader) pin(l *lease, code *pinnedCode) {
+	code.environment = atLevel(code.environment, r.level)
+	if sharing := r.job.sharingOf(code.key, &code.environment); sharing != nil {
 		code.sharing = *sharing
 		code.sharing.Code = fmt.Sprint("pinned ", code.key, sharing.Calls, sharing.MaxCalls, sharing.Processes)
 	}
@@ -68,18 +68,18 @@ func (s *slot) pin(l *lease, code *pinnedCode) {
 
 // olderReady runs the call, or returns it for another node. If no node can prepare the commit, the
 // attempt fails and the socket's retry policy applies. A durable call stalls instead.
-func (s *slot) olderReady(c actor.Context, m *olderReady) {
+func (e *executor) olderReady(c actor.Context, m *olderReady) {
 	l := m.lease
-	if !s.holds(l) {
+	if !e.queue.holds(l) {
 		return
 	}
 	l.fetching = false
 	if m.err == nil {
-		s.pin(l, m.code)
-		s.feed(c)
+		e.loader.pin(l, m.code)
+		e.feed(c)
 		return
 	}
-	cause := "commit " + l.start.Commit + ", cannot be prepared on node " + s.name() + ": " + m.err.Error()
+	cause := "commit " + l.start.Commit + ", cannot be prepared on node " + e.name() + ": " + m.err.Error()
 	why := &messages.Failure{Type: failureCodeGone, Message: "the code that the workflow started with, " + cause + "; rerun the workflow to continue with the current code"}
 	if l.start.Canary {
 		why.Message = "the canary's code, " + cause
@@ -87,8 +87,8 @@ func (s *slot) olderReady(c actor.Context, m *olderReady) {
 	if l.start.Turn != nil {
 		why = &messages.Failure{Type: failureMissingCode, Message: "the code that the call is pinned to, " + cause}
 	}
-	s.refuse(c, l, messages.Outcome_EXCEPTION, why)
-	s.feed(c)
-	s.grant(c)
-	s.proceed(c)
+	e.loader.refuse(c, l, messages.Outcome_EXCEPTION, why)
+	e.feed(c)
+	e.source.adjustWindow(c)
+	e.source.leasesEnded(c)
 }

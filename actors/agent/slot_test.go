@@ -299,10 +299,10 @@ func TestCancelledCallsAreStopped(t *testing.T) {
 // ended by itself at that moment.
 func TestWhatRanAsItsWorkerWasEndedHasBegun(t *testing.T) {
 	for _, fed := range []int{0, 1, 2} {
-		s := &slot{seat: &seat{}, queue: []*lease{{}, {}}, fed: fed, since: time.Now()}
+		s := &executor{seat: &seat{}, queue: leaseQueue{leases: []*lease{{}, {}}, fed: fed, since: time.Now()}}
 		s.unfeed(nil, Exited{})
-		if began := s.queue[0].began != 0; began != (fed > 0) || s.queue[1].began != 0 {
-			t.Errorf("%d were with the worker: began %d and %d", fed, s.queue[0].began, s.queue[1].began)
+		if began := s.queue.leases[0].began != 0; began != (fed > 0) || s.queue.leases[1].began != 0 {
+			t.Errorf("%d were with the worker: began %d and %d", fed, s.queue.leases[0].began, s.queue.leases[1].began)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package agent
 
 import "github.com/elasticcode/flow/actors"
 
-// A slot has two state machines, one for its worker and one for its CPU. Only moveWorker and moveCPU
+// An executor has two state machines, one for its worker and one for its CPU. Only their move methods
 // change their states.
 
 // workerState is the state of a slot's worker, as far as the slot knows.
@@ -158,21 +158,21 @@ var cpuTransitions = transitions[cpuState, cpuEvent]{
 	{onRelease, []cpuState{cpuHeld, cpuYielding, cpuLent, cpuReturning}, cpuNone},
 }
 
-func (s *slot) moveWorker(event workerEvent) {
-	next, err := workerTransitions.next(s.worker, event)
-	s.worker = next
-	s.logInvalid("worker", err)
+func (w *slotWorker) move(event workerEvent) {
+	next, err := workerTransitions.next(w.state, event)
+	w.state = next
+	w.logInvalid("worker", err)
 }
 
-func (s *slot) moveCPU(event cpuEvent) {
-	next, err := cpuTransitions.next(s.cpu, event)
-	s.cpu = next
-	s.logInvalid("CPU", err)
+func (p *slotCPU) move(event cpuEvent) {
+	next, err := cpuTransitions.next(p.state, event)
+	p.state = next
+	p.logInvalid("CPU", err)
 }
 
 // logInvalid logs a transition that is not in its table. The message fails a test or a simulation.
 // A production node continues, because a panic would fail the slot's running call.
-func (s *slot) logInvalid(machine string, err error) {
+func (s *seat) logInvalid(machine string, err error) {
 	if err != nil {
 		s.system.Log.Error(actors.InvalidTransitionText, "deployment", s.key.deployment, "slot", s.key.number, "reason", "slot's "+machine+": "+err.Error())
 	}

@@ -126,16 +126,16 @@ func TestForbiddenCPUTransitionsAreRejected(t *testing.T) {
 
 func TestSlotLogsInvalidTransitionAndContinues(t *testing.T) {
 	var log bytes.Buffer
-	s := &slot{seat: &seat{crew: &crew{system: &actors.System{Log: slog.New(slog.NewTextHandler(&log, nil))}}}}
-	s.moveWorker(onSpawn)
-	s.moveCPU(onQueue)
+	s := newExecutor(&seat{crew: &crew{system: &actors.System{Log: slog.New(slog.NewTextHandler(&log, nil))}}}, nil, workerPolicy{})
+	s.worker.move(onSpawn)
+	s.cpu.move(onQueue)
 	if log.Len() > 0 {
 		t.Fatalf("valid transitions were logged: %s", &log)
 	}
-	s.moveWorker(onReap)
-	s.moveCPU(onLend)
-	if s.worker != workerNone || s.cpu != cpuLent {
-		t.Errorf("the worker is %q and the CPU is %q, want none and lent", s.worker, s.cpu)
+	s.worker.move(onReap)
+	s.cpu.move(onLend)
+	if s.worker.state != workerNone || s.cpu.state != cpuLent {
+		t.Errorf("the worker is %q and the CPU is %q, want none and lent", s.worker.state, s.cpu.state)
 	}
 	if n := strings.Count(log.String(), actors.InvalidTransitionText); n != 2 {
 		t.Errorf("%d invalid transitions were logged, want 2: %s", n, &log)

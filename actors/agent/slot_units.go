@@ -30,37 +30,38 @@ func (j *job) needsUnits() bool { return j.key.resources != "" }
 
 // awaitUnits closes the slot's window while its worker waits for units, which can take hours. The
 // slot's calls return to the partition, so they can run on another node, and the slot needs no CPU.
-func (s *slot) awaitUnits(c actor.Context, m *workerAwaitsUnits) {
-	if m.generation <= s.stale || s.worker.isDismissed() {
-		return
+// It reports whether the message is from the current worker.
+func (w *slotWorker) awaitUnits(c actor.Context, m *workerAwaitsUnits) bool {
+	if m.generation <= w.stale || w.state.isDismissed() {
+		return false
 	}
-	s.setLacks(m.resource)
+	w.setLacks(m.resource)
 	if m.resource == "" {
-		s.cpus.started(s.claim)
+		w.cpus.started(w.claim)
 	} else {
-		s.cpus.stopped(s.claim) // it has no process, so it does not count as parked
-		if !s.proves() && s.failures == 0 {
-			s.report(c, &slotStatus{ready: true}) // as for any slot without a process, its processor is running
+		w.cpus.stopped(w.claim) // it has no process, so it does not count as parked
+		if !w.proves() && w.failures == 0 {
+			w.report(c, &slotStatus{ready: true}) // as for any slot without a process, its processor is running
 		}
 	}
-	s.grant(c)
+	return true
 }
 
-func (s *slot) setLacks(resource string) {
-	if s.lacks == resource {
+func (w *slotWorker) setLacks(resource string) {
+	if w.lacks == resource {
 		return
 	}
-	s.lacks = resource
-	s.cpus.mu.Lock()
-	defer s.cpus.mu.Unlock()
-	s.claim.lacks, s.claim.lacksSince = resource, time.Now()
+	w.lacks = resource
+	w.cpus.mu.Lock()
+	defer w.cpus.mu.Unlock()
+	w.claim.lacks, w.claim.lacksSince = resource, time.Now()
 }
 
 // wasEvicted reports whether the slot's latest worker has to give up its units.
-func (s *slot) wasEvicted() bool { return s.held != nil && s.held.evicted.Load() }
+func (w *slotWorker) wasEvicted() bool { return w.held != nil && w.held.evicted.Load() }
 
 // leavesUnitsFree reports whether the slot starts no worker until it has a call, because that worker
 // could evict one that is in use. A slot for --min starts its worker, but not again after an eviction.
-func (s *slot) leavesUnitsFree() bool {
-	return s.job.needsUnits() && len(s.queue) == 0 && !s.proves() && (s.wasEvicted() || !s.hasReservedCPU())
+func (w *slotWorker) leavesUnitsFree() bool {
+	return w.job.needsUnits() && w.queue.len() == 0 && !w.proves() && (w.wasEvicted() || !w.hasReservedCPU())
 }

@@ -6,7 +6,7 @@ import "testing"
 // would end that wait, so the slot would never accept another call.
 func TestADismissedWorkerDoesNotMakeItsSlotWaitForUnits(t *testing.T) {
 	for _, state := range []workerState{workerReplacing, workerRetiring, workerDetached} {
-		s := &slot{seat: &seat{}, worker: state, stale: 1}
+		s := &slotWorker{seat: &seat{}, state: state, stale: 1}
 		s.awaitUnits(nil, &workerAwaitsUnits{generation: 2, resource: "gpu"})
 		if s.lacks != "" {
 			t.Errorf("a slot whose worker is %v waits for %s", state, s.lacks)

@@ -18,7 +18,7 @@ func outputOf(e Exited, a attempt) *Done {
 
 // completeStopped ends an attempt that crashed, timed out or was cancelled. Of its output, only the log
 // and the artifacts are stored.
-func (s *slot) completeStopped(c actor.Context, l *lease, how messages.Outcome, why *messages.Failure, output *Done) {
+func (s *seat) completeStopped(c actor.Context, l *lease, how messages.Outcome, why *messages.Failure, output *Done) {
 	var blobs *outcomeBlobs
 	if len(output.Artifacts) > 0 {
 		blobs = s.knownBlobs(s.ledger.lifetime(l.attempt), l)

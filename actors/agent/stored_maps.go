@@ -36,9 +36,9 @@ type mapReads struct {
 }
 
 // addMaps lets a method read its actor's maps.
-func (s *seat) addMaps(l *lease, w *Work) {
+func (r *loader) addMaps(l *lease, w *Work) {
 	if l.start.Kind.Method() {
-		l.reads = &mapReads{seat: s, attempt: l.attempt, start: l.start}
+		l.reads = &mapReads{seat: r.seat, attempt: l.attempt, start: l.start}
 		w.Maps, w.ReadMap = l.start.Maps, l.reads.read
 	}
 }

@@ -8,40 +8,40 @@ import "time"
 
 // prestartSuccessor starts the successor if the worker has its last call, or would finish that call at its
 // current pace before a new worker could start.
-func (s *slot) prestartSuccessor() {
-	if s.successor != nil || s.stopping || s.next != nil || !s.job.alone() || s.job.needsUnits() { // a successor would need units of its own
+func (w *slotWorker) prestartSuccessor() {
+	if w.successor != nil || w.stopping || w.next != nil || !w.job.alone() || w.job.needsUnits() { // a successor would need units of its own
 		return
 	}
-	done := s.life.calls.Load()
-	if left := s.job.limits.calls - done - int64(s.fed); left > 0 {
-		if done == 0 || float64(left)*float64(time.Since(s.life.ready))/float64(done) > 2*float64(s.startTakes) {
+	done := w.life.calls.Load()
+	if left := w.job.limits.calls - done - int64(w.queue.fed); left > 0 {
+		if done == 0 || float64(left)*float64(time.Since(w.life.ready))/float64(done) > 2*float64(w.startTakes) {
 			return
 		}
 	}
-	if s.cpus.reserveSuccessor(s.claim, s.life.base) {
-		s.successor = prestart(s.workers, s.job.environment, nil)
+	if w.cpus.reserveSuccessor(w.claim, w.life.base) {
+		w.successor = prestart(w.workers, w.job.environment, nil)
 	}
 }
 
 // takeSuccessor removes and returns the successor, or nil if there is none.
-func (s *slot) takeSuccessor() *prestarted {
-	e := s.successor
+func (w *slotWorker) takeSuccessor() *prestarted {
+	e := w.successor
 	if e != nil {
-		s.successor = nil
-		s.cpus.reserveSuccessor(s.claim, 0)
+		w.successor = nil
+		w.cpus.reserveSuccessor(w.claim, 0)
 	}
 	return e
 }
 
-// nextWorker returns the source of the slot's next worker.
-func (s *slot) nextWorker() Workers {
-	if e := s.takeSuccessor(); e != nil {
+// nextSource returns the source of the slot's next worker.
+func (w *slotWorker) nextSource() Workers {
+	if e := w.takeSuccessor(); e != nil {
 		return e
 	}
-	if s.job.warm != nil && s.job.warm.suits(s.job.sharing()) {
-		return s.job.warm
+	if w.job.warm != nil && w.job.warm.suits(w.job.sharing()) {
+		return w.job.warm
 	}
-	return s.workers
+	return w.workers
 }
 
 // reserveSuccessor reserves memory for a slot's successor and reports whether it was available. Successors

@@ -61,32 +61,32 @@ func (n *nodeScheduler) offersOwnProcess(c *claim, j *job) bool {
 }
 
 // takeOver reports whether the slot got another slot's worker for its waiting call.
-func (s *slot) takeOver(c actor.Context) bool {
-	if len(s.queue) == 0 || !s.cpu.isHeld() || s.successor != nil || s.proves() {
+func (w *slotWorker) takeOver(c actor.Context) bool {
+	if w.queue.len() == 0 || !w.cpu.state.isHeld() || w.successor != nil || w.proves() {
 		return false
 	}
-	h, donor := s.cpus.takeOver(s.claim, s.job)
+	h, donor := w.cpus.takeOver(w.claim, w.job)
 	if h == nil {
 		return false
 	}
 	// Report the worker before the donor reports losing it, so that the agent's report does not
 	// change.
-	s.report(c, &slotStatus{ready: true, pid: h.PID(), dir: h.Dir(), life: h.life})
+	w.report(c, &slotStatus{ready: true, pid: h.PID(), dir: h.Dir(), life: h.life})
 	c.Send(donor, &workerTaken{})
-	s.own(c, s.workers, h)
+	w.own(c, w.workers, h)
 	return true
 }
 
-// workerTaken leaves the slot without a worker.
-func (s *slot) workerTaken(c actor.Context) {
-	if s.worker.isUp() && s.held.lost() && !s.stopping {
-		s.dismiss(c, onRetire)
+// taken leaves the slot without a worker.
+func (w *slotWorker) taken(c actor.Context) {
+	if w.state.isUp() && w.held.lost() && !w.stopping {
+		w.dismiss(c, onRetire)
 	}
 }
 
 // needsAnother reports whether the slot should change its worker before the next call. A worker in
 // a shared process is ready immediately, but must still start its own process for a function that
 // is not a coroutine.
-func (s *slot) needsAnother() bool {
-	return s.held.lost() || s.reachedLimit() || !s.job.alone() && s.life.calls.Load() == 0 && s.cpus.offersOwnProcess(s.claim, s.job)
+func (w *slotWorker) needsAnother() bool {
+	return w.held.lost() || w.reachedLimit() || !w.job.alone() && w.life.calls.Load() == 0 && w.cpus.offersOwnProcess(w.claim, w.job)
 }

@@ -29,23 +29,21 @@ type turnClaim struct {
 }
 
 // claimTurn queues the turn that a completed step offers, and reports whether it did.
-func (s *slot) claimTurn(l *lease, one *outcome) bool {
+func (e *executor) claimTurn(l *lease, one *outcome) bool {
 	c := one.complete
 	if l.offered.IsZero() || c.Outcome != messages.Outcome_OK || one.needsUpload() || len(c.Result) > maxClaimedBytes ||
-		s.stopping || s.next != nil || s.granted == 0 || s.measured.commit > maxClaimCommit {
+		e.stopping || e.next != nil || e.granted == 0 || e.measured.commit > maxClaimCommit {
 		return false
 	}
 	now := time.Now()
 	age, turn := now.Sub(l.offered), attempt{l.start.JournalCall(), l.start.Turn.Tag + 1}
-	claim := &turnClaim{step: one, until: now.Add(s.measured.turnWait()), settled: make(chan struct{})}
-	if age > maxOfferAge || !s.ledger.takeClaimed(turn, claim) {
+	claim := &turnClaim{step: one, until: now.Add(e.measured.turnWait()), settled: make(chan struct{})}
+	if age > maxOfferAge || !e.ledger.takeClaimed(turn, claim) {
 		return false
 	}
-	if s.lane != nil {
-		s.ledger.place(turn, s.lane.ref)
-	}
+	e.source.claimed(turn)
 	one.claims, c.Claim = claim, offer.Of(l.start).Time+age.Microseconds()
-	s.insert(&lease{attempt: turn, start: offer.Turn(l.start, c)})
+	e.insert(&lease{attempt: turn, start: offer.Turn(l.start, c)})
 	return true
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
@@ -85,12 +84,6 @@ func turnReferences(t *messages.TurnStart) (refs []messages.Reference) {
 	return refs
 }
 
-// missed puts a turn back in the queue, to be sent again with the journal that the runner lacks.
-func (s *slot) missed(l *lease, from uint32) {
-	l.missed = from
-	s.queue = slices.Insert(s.queue, s.fed, l)
-}
-
 // readHistory returns a copy of a lease's turn with as much history as fits a frame. The history
 // is read from the journal if from is not 0. It usually fits completely, so that a replay does not
 // depend on reaching the same process again.
@@ -158,17 +151,4 @@ func resolveInputs(ctx context.Context, values Values, group messages.GroupID, t
 		}
 	}
 	return nil
-}
-
-// refuse completes a queued call that cannot be sent to a worker. A durable call stalls instead of
-// having the given outcome, because a failure would skip its compensation. A step stalls only if its
-// parent cannot be replayed.
-func (s *slot) refuse(c actor.Context, l *lease, outcome messages.Outcome, why *messages.Failure) {
-	s.queue = slices.DeleteFunc(s.queue, func(other *lease) bool { return other == l })
-	cannotReplay := why.Type == failureMissingCode || why.Type == failureTooLarge
-	if l.start.Turn != nil && (l.start.Turn.Step == nil || cannotReplay) {
-		outcome = messages.Outcome_STALLED
-	}
-	unprepared := why.Type == failureMissingCode || why.Type == failureCodeGone
-	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: outcome, Failure: why, Unprepared: unprepared})
 }

@@ -3,8 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -146,10 +144,10 @@ func (s *outcomeStream) stowAll(some ...*outcome) {
 // stowed tells a slot that a large result has left the node's memory.
 type stowed struct{ session string }
 
-func (s *slot) stowed(c actor.Context, m *stowed) {
-	if m.session == s.session && s.stowing > 0 {
-		s.stowing--
-		s.feed(c)
+func (e *executor) stowed(c actor.Context, m *stowed) {
+	if m.session == e.session && e.stowing > 0 {
+		e.stowing--
+		e.feed(c)
 	}
 }
 
@@ -167,71 +165,6 @@ type fetched struct {
 	release           func()               // returns the memory that the texts take to the node's budget
 	taken             func()               // says that the worker has read them, or nobody will
 	err               error
-}
-
-// prepared says whether a lease can be fed: its arguments are here. If not it has
-// them fetched, when its turn has come: the worker is idle then, and reads them
-// at once.
-func (s *slot) prepared(c actor.Context, l *lease) bool {
-	if s.isOlder(l) && l.pinned == nil && !s.prepareOlder(c.Self(), l) {
-		return false
-	}
-	if l.arguments != nil || l.missed == 0 && !needsFetch(l.start) {
-		return true
-	}
-	if s.fed == 0 && !l.fetching {
-		l.fetching = true
-		s.fetch(c.Self(), l, 0)
-	}
-	return false
-}
-
-// refuseTooLarge ends calls that gates have formed of more than a worker takes.
-func (s *slot) refuseTooLarge(c actor.Context) {
-	for s.fed < len(s.queue) {
-		l := s.queue[s.fed]
-		size := callSize(l.start)
-		if size <= messages.MaxValue {
-			return
-		}
-		what := "arguments"
-		if l.start.Turn != nil {
-			what = "arguments and new results"
-		}
-		s.refuse(c, l, messages.Outcome_BAD_RESULT, &messages.Failure{
-			Type: failureTooLarge, Message: fmt.Sprintf("the call's %s are too large: %d bytes in total (limit %d)", what, size, messages.MaxValue),
-		})
-	}
-}
-
-// fetch reads a lease's large values, journal and blobs in the background.
-func (s *slot) fetch(self *actor.PID, l *lease, pause time.Duration) {
-	missed, session, env := l.missed, s.withAttempt(s.ctx, l.attempt), s.job.environment
-	if l.pinned != nil {
-		env = l.pinned.environment
-	}
-	s.pool.Do(func() {
-		// A worker node may read a journal only with a lease.
-		if claim := s.ledger.claimOf(l.attempt); missed != 0 && claim != nil && !claim.wait(session) {
-			s.system.Tell(self, &messages.Abort{Session: l.start.Session, Call: l.start.Call, Attempt: l.number})
-			return
-		}
-		actors.Sleep(session, pause)
-		m := s.readValues(session, l, missed, &env)
-		if inputs := m.inputs; m.err == nil && len(inputs) > 0 {
-			m.release() // a transfer can take hours, so the texts are dropped and read again
-			m = &fetched{lease: l, release: func() {}}
-			if m.err = s.blobs.fetchInputs(s.withAttempt(s.ledger.lifetime(l.attempt), l.attempt), messages.GroupID(l.start.Group), inputs); m.err == nil {
-				m = s.readValues(session, l, missed, &env)
-			}
-		}
-		defer m.release()
-		unread, taken := context.WithTimeout(session, fetchLimit)
-		defer taken()
-		m.taken = taken
-		s.system.Tell(self, m)
-		<-unread.Done()
-	})
 }
 
 // readValues returns a lease's arguments and turn in the form that a worker needs. The caller must
@@ -298,37 +231,33 @@ func texts(ctx context.Context, values Values, group messages.GroupID, a *messag
 
 // fetched feeds the worker, unless the lease is gone by now. What could not be
 // had is tried again: it is there for as long as its call.
-func (s *slot) fetched(c actor.Context, m *fetched) {
+func (e *executor) fetched(c actor.Context, m *fetched) {
 	l := m.lease
-	if m.err == nil && s.holds(l) {
+	if m.err == nil && e.queue.holds(l) {
 		l.fetching, l.arguments, l.turn, l.taken = false, m.arguments, m.turn, m.taken
 		l.state, l.checkpoint, l.named, l.inputs = m.state, m.checkpoint, m.named, m.inputs
-		s.feed(c)
+		e.feed(c)
 		return
 	}
 	m.taken()
 	var final *attemptError
 	switch {
-	case !s.holds(l):
-		if len(s.queue) > 0 { // these calls were waiting for it
-			s.feed(c)
+	case !e.queue.holds(l):
+		if e.queue.len() > 0 { // these calls were waiting for it
+			e.feed(c)
 		}
 		return
 	case errors.Is(m.err, errTurnTooLarge):
-		s.refuse(c, l, messages.Outcome_STALLED, &messages.Failure{Type: failureTooLarge, Message: "the call cannot be replayed: " + m.err.Error()})
+		e.loader.refuse(c, l, messages.Outcome_STALLED, &messages.Failure{Type: failureTooLarge, Message: "the call cannot be replayed: " + m.err.Error()})
 	case errors.As(m.err, &final):
-		s.refuse(c, l, final.outcome, final.failure("the call's input cannot be read on node "+s.name()))
-		s.yieldCPU(c)
+		e.loader.refuse(c, l, final.outcome, final.failure("the call's input cannot be read on node "+e.name()))
+		e.worker.yieldCPU(c)
 	default:
-		s.system.Log.Warn("cannot fetch the arguments or journal of a call", "actor", c.Self().Id, "call", l.call, "error", m.err)
-		s.fetch(c.Self(), l, fetchAgain)
+		e.system.Log.Warn("cannot fetch the arguments or journal of a call", "actor", c.Self().Id, "call", l.call, "error", m.err)
+		e.loader.fetch(c.Self(), l, fetchAgain)
 		return
 	}
-	s.feed(c)
-	s.grant(c)
-	s.proceed(c)
-}
-
-func (s *slot) holds(l *lease) bool {
-	return slices.Contains(s.queue, l)
+	e.feed(c)
+	e.source.adjustWindow(c)
+	e.source.leasesEnded(c)
 }

@@ -18,16 +18,20 @@ const (
 	laneIdleTimeout = 5 * time.Second
 )
 
-// wideSlot is the actor of a slot that runs all its calls concurrently. It grants, stops and revokes
-// like any slot, but has no worker, and passes each call to a lane.
+// wideSlot is the actor of a slot that runs all its calls concurrently. It has a granter, but no
+// executor, and passes each call to a lane.
 type wideSlot struct {
-	slot
-	lanes   map[string]*laneRef    // by actor name, until the actor has stopped
-	idle    []*laneRef             // longest idle first; may include stopped ones
-	byActor map[actorName]*laneRef // the busy lanes that run chains or are homes
-	busy    int
-	failing *laneRef // its worker does not start, and it keeps trying for all
-	parked  bool     // the scheduler counts the idle lanes as a parked worker
+	*seat
+	granter  *granter
+	detached bool // the actor is stopping or restarting, and must start no lane
+
+	lanes    map[string]*laneRef    // by actor name, until the actor has stopped
+	idle     []*laneRef             // longest idle first; may include stopped ones
+	byActor  map[actorName]*laneRef // the busy lanes that run chains or are homes
+	busy     int
+	failing  *laneRef // its worker does not start, and it keeps trying for all
+	failures int      // of that worker's starts, in a row
+	parked   bool     // the scheduler counts the idle lanes as a parked worker
 
 	throttle throttle
 	returned []*lease // they could not start, and are released once the window is narrow enough
@@ -47,15 +51,15 @@ type laneRef struct {
 
 type wideTick struct{}
 
-func newWideSlot(st *seat) *wideSlot {
-	w := &wideSlot{slot: slot{seat: st}, lanes: map[string]*laneRef{}, byActor: map[actorName]*laneRef{}}
-	w.wide = w
+func newWideSlot(st *seat, grants *grantState) *wideSlot {
+	w := &wideSlot{seat: st, lanes: map[string]*laneRef{}, byActor: map[actorName]*laneRef{}}
+	w.granter = newGranter(st, grants, w)
 	return w
 }
 
 func (w *wideSlot) Receive(c actor.Context) {
 	defer w.tell()
-	if w.worker == workerDetached { // it must start no lane
+	if w.detached {
 		w.receiveDetached(c)
 		return
 	}
@@ -70,11 +74,7 @@ func (w *wideSlot) Receive(c actor.Context) {
 	case *slotStatus:
 		w.laneStatus(c, m)
 	case *messages.Abort:
-		if ref := w.ledger.laneOf(attempt{messages.CallIDFrom(m.Call), m.Attempt}); ref != nil && !ref.stopped {
-			c.Send(ref.pid, &laneAbort{m})
-		} else {
-			w.abort(c, m)
-		}
+		w.abort(c, m)
 	case *messages.PrintedQuery:
 		if ref := w.ledger.laneOf(attempt{messages.CallIDFrom(m.Call), m.GetAfter().GetAttempt()}); ref != nil && !ref.stopped {
 			c.Forward(ref.pid)
@@ -88,27 +88,69 @@ func (w *wideSlot) Receive(c actor.Context) {
 		w.evicted(c)
 	case *assign:
 		w.assign(c, m)
+	case *renumber:
+		if w.key.number = m.number; w.job != nil && !w.stopping {
+			w.granter.grant(c)
+		}
+	case *graceOver:
+		w.granter.abandon(c)
+	case *messages.Panic:
+		panic(m.Reason)
 	case *actor.Terminated:
 		delete(w.lanes, m.Who.Id)
-		w.proceed(c)
+		w.granter.proceed(c)
 	case *actor.Started:
 		w.recover(c)
 	case *actor.Restarting, *actor.Stopping:
 		w.ticks.Disarm()
-		w.stopLanes(c)
+		w.stopWorkers(c)
 		w.leaveGroup()
-		w.slot.Receive(c)
+		w.detached = true
+		w.granter.receive(c)
 	default:
-		w.slot.Receive(c)
+		w.granter.receive(c)
 	}
 }
 
 func (w *wideSlot) receiveDetached(c actor.Context) {
 	switch c.Message().(type) {
-	case *actor.Stopped, *messages.PrintedQuery:
-		w.slot.Receive(c)
+	case *messages.PrintedQuery:
+		c.Respond(&messages.PrintedAnswer{})
+	case *actor.Stopped:
+		w.granter.closeSession()
+		w.dropClaim()
 	}
 }
+
+// takeAll passes new leases to lanes.
+func (w *wideSlot) takeAll(c actor.Context, some []*messages.Start) {
+	for _, start := range some {
+		if l := w.granter.accept(c, start); l != nil && !w.granter.endWithoutWorker(c, l) {
+			w.route(c, l)
+		}
+	}
+	w.granter.grant(c)
+}
+
+// abort ends a cancelled call.
+func (w *wideSlot) abort(c actor.Context, m *messages.Abort) {
+	a := attempt{messages.CallIDFrom(m.Call), m.Attempt}
+	if ref := w.ledger.laneOf(a); ref != nil && !ref.stopped {
+		c.Send(ref.pid, &laneAbort{m})
+	} else if m.Session == w.session && w.job != nil {
+		w.abortUnqueued(c, a)
+	}
+}
+
+func (w *wideSlot) report(c actor.Context, status *slotStatus) {
+	status.slot, status.job, status.failures = c.Self().Id, w.job, w.failures
+	c.Send(c.Parent(), status)
+}
+
+func (w *wideSlot) calls() (queued, delegated int) { return 0, w.busy }
+
+// swap does nothing, because assign never defers a job.
+func (*wideSlot) swap(actor.Context) {}
 
 // recover releases the calls that the lanes of an earlier incarnation held. They have stopped with it.
 func (w *wideSlot) recover(c actor.Context) {
@@ -119,23 +161,28 @@ func (w *wideSlot) recover(c actor.Context) {
 	if w.job != nil {
 		w.throttle.open(w.quota())
 	}
-	w.begin(c)
+	w.resetClaim()
+	if w.job != nil && !w.stopping {
+		w.report(c, &slotStatus{ready: true})
+		w.granter.grant(c)
+	}
+	w.granter.resumeStop(c)
 }
 
 // assign applies a new job immediately. The lanes of the previous job finish their calls meanwhile.
 func (w *wideSlot) assign(c actor.Context, m *assign) {
 	if m.session != w.session {
-		w.open(m.session)
-		w.stopLanes(c)
+		w.granter.openSession(m.session)
+		w.stopWorkers(c)
 		w.leaveGroup()
 		w.job, w.returned = nil, nil
 	}
 	if w.stopping {
-		w.leave(c)
+		w.granter.leave(c)
 		return
 	}
 	changed := w.job == nil || !w.job.sameLanes(m.job)
-	w.dirty = w.dirty || changed || w.job.spare != m.job.spare
+	w.granter.dirty = w.granter.dirty || changed || w.job.spare != m.job.spare
 	if changed {
 		w.stopIdleLanes(c, time.Now(), 0)
 		if w.failing != nil && !w.failing.busy {
@@ -151,7 +198,7 @@ func (w *wideSlot) assign(c actor.Context, m *assign) {
 		w.warmUp(c)
 	}
 	w.report(c, &slotStatus{ready: w.failing == nil})
-	w.grant(c)
+	w.granter.grant(c)
 }
 
 // sameLanes reports whether the lanes of one job can run the calls of another.
@@ -204,8 +251,7 @@ func (w *wideSlot) takeLane(c actor.Context) *laneRef {
 
 func (w *wideSlot) spawnLane(c actor.Context) *laneRef {
 	ref := &laneRef{job: w.job}
-	st := w.laneSeat(c.Self(), ref)
-	props := actor.PropsFromProducer(func() actor.Actor { return &lane{slot: slot{seat: st}} },
+	props := actor.PropsFromProducer(w.laneProducer(c.Self(), ref),
 		actor.WithSupervisor(w.system.OwnerStrategy), w.system.Answering(), w.system.OnPool())
 	ref.pid = c.SpawnPrefix(props, "lane")
 	w.lanes[ref.pid.Id] = ref
@@ -268,7 +314,7 @@ func (w *wideSlot) laneStatus(c actor.Context, m *slotStatus) {
 	default:
 		return
 	}
-	w.grant(c)
+	w.granter.grant(c)
 }
 
 // stopLane stops a lane and its call.
@@ -282,8 +328,8 @@ func (w *wideSlot) stopLane(c actor.Context, ref *laneRef) {
 	c.Stop(ref.pid)
 }
 
-// stopLanes stops all lanes, and reports whether some of them have yet to exit.
-func (w *wideSlot) stopLanes(c actor.Context) (remaining bool) {
+// stopWorkers stops all lanes, and reports whether some of them have yet to exit.
+func (w *wideSlot) stopWorkers(c actor.Context) (remaining bool) {
 	w.failing, w.idle = nil, nil
 	for _, ref := range w.lanes {
 		w.stopLane(c, ref)
@@ -316,7 +362,7 @@ func (w *wideSlot) tick(c actor.Context) {
 		return
 	}
 	computing := w.adjustWindow()
-	w.grant(c)
+	w.granter.grant(c)
 	shares := !w.job.alone()
 	if shares {
 		w.stopIdleLanes(c, time.Now().Add(-laneIdleTimeout), 1)

@@ -45,12 +45,11 @@ func (w *wideSlot) quota() int {
 	return min(max(w.job.wide.capacity(w.job)-w.key.number*messages.MaxWindow, 0), messages.MaxWindow)
 }
 
-// window returns how many calls the slot should hold.
-func (w *wideSlot) window() uint32 {
-	if w.failing != nil {
-		return 0
+func (w *wideSlot) demand() demand {
+	if w.stopping || w.failing != nil {
+		return demand{exact: true}
 	}
-	return uint32(w.throttle.window)
+	return demand{window: uint32(w.throttle.window), exact: true}
 }
 
 // adjustWindow samples the processes, and reports whether they hold or await CPUs.
@@ -88,12 +87,12 @@ func (w *wideSlot) laneReturns(c actor.Context, m *laneReturns) {
 		w.changeThrottle(func(t *throttle) { t.narrow(w.busy - 1) })
 	}
 	w.tickSoon(c)
-	w.grant(c)
+	w.granter.grant(c)
 }
 
-// releaseReturned releases those calls. The window must be as wanted, or the partition would lease
+// settleWindow releases those calls. The window must be as wanted, or the partition would lease
 // them to this slot again.
-func (w *wideSlot) releaseReturned(c actor.Context) {
+func (w *wideSlot) settleWindow(c actor.Context) {
 	why := "no CPU was free on node " + w.name()
 	if w.failing != nil {
 		why = "no worker starts on node " + w.name()

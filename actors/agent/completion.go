@@ -1,0 +1,122 @@
+package agent
+
+import (
+	"cmp"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Messages that report the partition's response to an outcome.
+type (
+	// answered reports that the slot holds no more leases.
+	answered struct{ session string }
+	// crashAnswered replaces it after a crash that ends all leases of the slot.
+	crashAnswered struct {
+		session string
+		stale   bool // the partition did not know the attempt
+	}
+)
+
+// completion is the outcome of an attempt that this seat held.
+type completion struct {
+	outcome
+	attempt
+	seat    *seat
+	self    *actor.PID
+	session string
+	refused bool // once: what is told now is small
+}
+
+// complete ends an attempt, after those that were ended before, and tries until
+// the partition has answered. The ledger holds the attempt until then.
+func (s *seat) complete(self *actor.PID, a attempt, c *messages.Complete) *outcome {
+	return s.completeWithBlobs(self, a, c, nil)
+}
+
+// completeWithBlobs is like complete. If blobs is not nil, the outcome's handles are imported first.
+func (s *seat) completeWithBlobs(self *actor.PID, a attempt, c *messages.Complete, blobs *outcomeBlobs) *outcome {
+	one := &completion{outcome: outcome{ctx: s.withAttempt(s.ctx, a), group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: cmp.Or(s.lessee, self), session: s.session}
+	one.who, one.claimedBy = one, s.ledger.claimOf(a)
+	c.Session, c.Slot, c.Call, c.Attempt = s.session, one.self.Id, one.call[:], a.number
+	one.unordered, one.chain = s.job.kind == messages.SlotKind_SLOT_WIDE, s.chain
+	c.Jitter = uint32(s.chance(1000))
+	if len(s.streams) > 0 {
+		one.items = s.streams[a]
+		delete(s.streams, a)
+	}
+	if one.items == nil && (blobs != nil || large(c)) { // a slot must not wait for a full target while it holds a CPU
+		s.stowing++
+		one.stowed = func() { s.system.Tell(self, &stowed{one.session}) }
+	}
+	s.ended = append(s.ended, &one.outcome)
+	return &one.outcome
+}
+
+// answered hears what the partition says. With an error the session has ended, and
+// all it held with it.
+func (one *completion) answered(reply *messages.Reply, err error) {
+	s := one.seat
+	if reply.GetError() != nil {
+		s.system.Log.Warn("call outcome was rejected", "partition", one.group, "call", one.call, "attempt", one.number, "error", reply.Error.Err())
+		if one.sendFallback(reply.Error) {
+			return
+		}
+	}
+	if one.claims != nil {
+		one.claims.settle(reply)
+	}
+	held := s.ledger.drop(one.attempt)
+	if one.complete.Outcome == messages.Outcome_CRASH && !one.unordered {
+		s.system.Tell(one.self, &crashAnswered{one.session, err != nil || reply.GetError() != nil || reply.GetCompleted().GetStale()})
+	} else if held == 0 {
+		s.system.Tell(one.self, &answered{one.session})
+	}
+}
+
+// tell sends what has ended.
+func (s *seat) tell() {
+	for len(s.ended) > 0 {
+		group, n := s.ended[0].group, 1
+		for n < len(s.ended) && s.ended[n].group == group {
+			n++
+		}
+		s.outcomes.to(group).send(s.ended[:n]...)
+		s.ended = s.ended[n:]
+	}
+	s.ended = nil
+}
+
+// cancelled is why the lease of a cancelled call ends.
+const cancelled = "the call was cancelled"
+
+// release hands a call back that is not running, and says why.
+func (s *seat) release(c actor.Context, l *lease, why string) {
+	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: messages.Outcome_RELEASED, Failure: &messages.Failure{Message: why}, Started: l.began})
+}
+
+// letGo reports that the attempt of a cancelled call has stopped.
+func (s *seat) letGo(c actor.Context, l *lease, output *Done) {
+	s.completeStopped(c, l, messages.Outcome_RELEASED, &messages.Failure{Message: cancelled}, output)
+}
+
+// releaseEnded releases an attempt that the slot no longer holds, but that the partition has mentioned
+// again. After a crash, the slot discards its leases, which can include some that the partition has kept.
+// If the partition's message was merely late, the release has no effect.
+func (s *seat) releaseEnded(c actor.Context, a attempt) {
+	if !s.ledger.holds(a) {
+		s.release(c, &lease{attempt: a}, "the worker crashed before the call started")
+	}
+}
+
+// abortUnqueued ends a cancelled attempt that is in no queue.
+func (s *seat) abortUnqueued(c actor.Context, a attempt) {
+	s.ledger.interrupt(a) // its blobs may be waiting for disk space
+	// Its Start may come after it, and must not run then.
+	if s.ledger.take(a) {
+		s.complete(c.Self(), a, &messages.Complete{Outcome: messages.Outcome_RELEASED})
+	} else {
+		s.releaseEnded(c, a)
+	}
+}

@@ -1,0 +1,118 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/elasticcode/flow/actors"
+	"github.com/elasticcode/flow/messages"
+)
+
+// loader prepares queued leases for the worker. It fetches their large values, journals and blobs, and
+// builds their older commits. It completes the calls that cannot be prepared.
+type loader struct {
+	*seat
+	queue *leaseQueue
+}
+
+// prepared says whether a lease can be fed: its arguments are here. If not it has
+// them fetched, when its turn has come: the worker is idle then, and reads them
+// at once.
+func (r *loader) prepared(c actor.Context, l *lease) bool {
+	if r.isOlder(l) && l.pinned == nil && !r.prepareOlder(c.Self(), l) {
+		return false
+	}
+	if l.arguments != nil || l.missed == 0 && !needsFetch(l.start) {
+		return true
+	}
+	if r.queue.fed == 0 && !l.fetching {
+		l.fetching = true
+		r.fetch(c.Self(), l, 0)
+	}
+	return false
+}
+
+// workOf returns the work for a prepared lease, and moves the fetched values into it.
+func (r *loader) workOf(l *lease) work {
+	w := work{Work{
+		Call: l.call, Attempt: l.number, Function: l.start.Function, Arguments: neededArguments(l.start.Arguments, l.start.Turn),
+		Socket: l.start.SocketName, Tracking: messages.CallIDFrom(l.start.Tracking), Trace: r.system.TraceOf(l.start),
+		Kind: l.start.Kind, ActorID: l.start.ActorId, Subject: l.start.Subject, State: l.start.State, StateTag: l.start.StateTag, Checkpoint: l.start.Checkpoint,
+		Turn: l.start.Turn, Blobs: &r.workerBlobs, Inputs: l.inputs, Pinned: l.pinned,
+		RunAhead: l.start.RunAhead, After: l.start.After, SlowLoad: l.start.HomeWait > 0, Memory: r.job.limits.memory,
+		Tries: l.start.Tries, Crashes: l.start.Crashes, Lost: l.start.Lost, MaxRetries: l.start.MaxRetries,
+		ImmediateAnswers: l.start.Kind == messages.FunctionKind_FUNCTION_METHOD && r.values.Level() < messages.LevelAsks,
+	}, r.job.timeLimit(l.start), nil}
+	if l.arguments != nil {
+		w.Arguments, w.Turn, w.taken = l.arguments, l.turn, l.taken
+		w.State, w.Checkpoint = l.state, l.checkpoint
+		l.arguments, l.turn, l.state, l.checkpoint = nil, nil, nil, nil
+	}
+	r.addMaps(l, &w.Work)
+	return w
+}
+
+// fetch reads a lease's large values, journal and blobs in the background.
+func (r *loader) fetch(self *actor.PID, l *lease, pause time.Duration) {
+	missed, session, env := l.missed, r.withAttempt(r.ctx, l.attempt), r.job.environment
+	if l.pinned != nil {
+		env = l.pinned.environment
+	}
+	r.pool.Do(func() {
+		// A worker node may read a journal only with a lease.
+		if claim := r.ledger.claimOf(l.attempt); missed != 0 && claim != nil && !claim.wait(session) {
+			r.system.Tell(self, &messages.Abort{Session: l.start.Session, Call: l.start.Call, Attempt: l.number})
+			return
+		}
+		actors.Sleep(session, pause)
+		m := r.readValues(session, l, missed, &env)
+		if inputs := m.inputs; m.err == nil && len(inputs) > 0 {
+			m.release() // a transfer can take hours, so the texts are dropped and read again
+			m = &fetched{lease: l, release: func() {}}
+			if m.err = r.blobs.fetchInputs(r.withAttempt(r.ledger.lifetime(l.attempt), l.attempt), messages.GroupID(l.start.Group), inputs); m.err == nil {
+				m = r.readValues(session, l, missed, &env)
+			}
+		}
+		defer m.release()
+		unread, taken := context.WithTimeout(session, fetchLimit)
+		defer taken()
+		m.taken = taken
+		r.system.Tell(self, m)
+		<-unread.Done()
+	})
+}
+
+// refuseTooLarge ends calls that gates have formed of more than a worker takes.
+func (r *loader) refuseTooLarge(c actor.Context) {
+	for r.queue.fed < r.queue.len() {
+		l := r.queue.next()
+		size := callSize(l.start)
+		if size <= messages.MaxValue {
+			return
+		}
+		what := "arguments"
+		if l.start.Turn != nil {
+			what = "arguments and new results"
+		}
+		r.refuse(c, l, messages.Outcome_BAD_RESULT, &messages.Failure{
+			Type: failureTooLarge, Message: fmt.Sprintf("the call's %s are too large: %d bytes in total (limit %d)", what, size, messages.MaxValue),
+		})
+	}
+}
+
+// refuse completes a queued call that cannot be sent to a worker. A durable call stalls instead of
+// having the given outcome, because a failure would skip its compensation. A step stalls only if its
+// parent cannot be replayed.
+func (r *loader) refuse(c actor.Context, l *lease, outcome messages.Outcome, why *messages.Failure) {
+	r.queue.leases = slices.DeleteFunc(r.queue.leases, func(other *lease) bool { return other == l })
+	cannotReplay := why.Type == failureMissingCode || why.Type == failureTooLarge
+	if l.start.Turn != nil && (l.start.Turn.Step == nil || cannotReplay) {
+		outcome = messages.Outcome_STALLED
+	}
+	unprepared := why.Type == failureMissingCode || why.Type == failureCodeGone
+	r.complete(c.Self(), l.attempt, &messages.Complete{Outcome: outcome, Failure: why, Unprepared: unprepared})
+}
