@@ -193,7 +193,7 @@ func (d *dispatcher) check() {
 	if computing && d.starting == 0 && (d.paused || !d.canGrow()) && now.Sub(d.lastReady) >= releaseAfter {
 		for l := d.waiting.first; l != nil && now.Sub(l.queuedAt) >= releaseAfter; l = d.waiting.first {
 			l.dequeue()
-			l.done(&Done{Call: l.queue[0].Call, Attempt: l.queue[0].Attempt, Outcome: messages.Outcome_RELEASED})
+			l.done(l.released())
 		}
 	}
 }

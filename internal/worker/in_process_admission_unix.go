@@ -131,6 +131,6 @@ func (p *InProcess) releaseWaiting(now time.Time) {
 		return late
 	})
 	for _, l := range released {
-		l.done(&Done{Call: l.queue[0].Call, Attempt: l.queue[0].Attempt, Outcome: messages.Outcome_RELEASED})
+		l.done(l.released())
 	}
 }

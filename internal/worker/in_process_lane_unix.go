@@ -14,44 +14,26 @@ import (
 
 // An InProcessLane is a worker of an InProcess. It runs one call at a time.
 type InProcessLane struct {
-	of     *InProcess
-	events func(...Event)
+	virtualWorker
+	of *InProcess
 
 	// of.mu guards the remaining fields.
-	queue  []Work    // calls without a response
 	since  time.Time // when the first call began to wait, or was sent
 	sent   bool      // the runner has that call
-	begun  bool
-	lends  bool // that call is waiting for another
-	stuck  bool // that call has outlasted its grace period
-	seq    uint64
-	said   callOutput
+	stuck  bool      // that call has outlasted its grace period
 	fence  *time.Timer
-	reason string    // why the lane was stopped, or ""
 	stopAt time.Time // when it was stopped
-	ended  bool      // Exited was emitted
-}
-
-func (l *InProcessLane) emit(e Event) {
-	if l.ended {
-		return
-	}
-	p := l.of
-	if p.untold = append(p.untold, laneEvent{l, e}); !p.delivering {
-		p.delivering = true
-		go p.deliver()
-	}
 }
 
 // Send queues calls on the lane, in order.
 func (l *InProcessLane) Send(works ...Work) error {
 	l.of.mu.Lock()
 	defer l.of.mu.Unlock()
-	if l.reason != "" {
-		return refused(works, messages.Unavailable, "the worker has exited")
-	}
 	idle := len(l.queue) == 0
-	if l.queue = append(l.queue, works...); idle {
+	if err := l.enqueue(works); err != nil {
+		return err
+	}
+	if idle {
 		l.advance()
 	}
 	l.of.changed()
@@ -60,7 +42,7 @@ func (l *InProcessLane) Send(works ...Work) error {
 
 // advance lets the next call wait for its start, or ends a stopped lane.
 func (l *InProcessLane) advance() {
-	if l.reason != "" {
+	if l.over {
 		l.end()
 	} else if len(l.queue) > 0 {
 		l.since, l.of.waiting = time.Now(), append(l.of.waiting, l)
@@ -73,7 +55,7 @@ func (l *InProcessLane) run() {
 	l.seq = p.pipe.nextSeq()
 	if err := p.pipe.Send(*w); err != nil {
 		if !p.closed && !errors.Is(err, messages.Unavailable) { // a node that is failing releases its calls
-			l.done(&Done{Call: w.Call, Attempt: w.Attempt, Outcome: messages.Outcome_BAD_RESULT, Failure: &messages.Failure{Type: "too_large", Message: err.Error()}})
+			l.done(l.tooLarge(err))
 		}
 		return
 	}
@@ -85,7 +67,7 @@ func (l *InProcessLane) run() {
 
 func (l *InProcessLane) begins(e Begun) {
 	l.begun = true
-	if l.emit(e); l.reason != "" {
+	if l.emit(e); l.over {
 		l.of.pipe.abort(l.seq)
 	}
 }
@@ -122,8 +104,7 @@ func (l *InProcessLane) returned(e *Done) {
 }
 
 func (l *InProcessLane) done(e *Done) {
-	l.queue = slices.Delete(l.queue, 0, 1)
-	l.emit(e)
+	l.respond(e)
 	l.advance()
 }
 
@@ -141,9 +122,7 @@ func (l *InProcessLane) recall() (works int) {
 	} else if len(l.queue) > 0 {
 		l.of.waiting = deleteLane(l.of.waiting, l)
 	}
-	works = len(l.queue) - kept
-	l.queue = slices.Delete(l.queue, kept, len(l.queue))
-	return works
+	return l.recallAfter(kept)
 }
 
 func deleteLane(all []*InProcessLane, l *InProcessLane) []*InProcessLane {
@@ -175,8 +154,8 @@ func (l *InProcessLane) stop(reason string, grace time.Duration) {
 	p := l.of
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l.reason == "" {
-		l.reason, l.stopAt = reason, time.Now()
+	if l.markStopped(reason) {
+		l.stopAt = time.Now()
 	}
 	if l.recall(); !l.sent {
 		p.unready = deleteLane(p.unready, l)
@@ -222,8 +201,7 @@ func (l *InProcessLane) end() {
 	if l.sent {
 		e.Log = l.said.log(messages.MaxLog)
 	}
-	l.emit(e)
-	l.ended = true
+	l.exit(e)
 }
 
 // Resume does nothing, because a call continues without waiting for a CPU.
@@ -239,7 +217,7 @@ func (l *InProcessLane) Appended(call messages.CallID, attempt uint32) {
 }
 
 func (l *InProcessLane) isRunning(call messages.CallID, attempt uint32) bool {
-	return l.begun && l.queue[0].Call == call && l.queue[0].Attempt == attempt
+	return l.begun && l.isFirst(call, attempt)
 }
 
 // Printed returns what the running attempt has logged so far.

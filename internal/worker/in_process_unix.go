@@ -54,32 +54,27 @@ type InProcess struct {
 	background          sync.WaitGroup
 	schedulerDelay      func() time.Duration // tests replace it
 
-	mu         sync.Mutex           // guards the remaining fields, and the lanes
-	env        messages.Environment // of the first lane
-	manifest   string               // empty until the runner is ready
-	unready    []*InProcessLane
-	waiting    []*InProcessLane // their first calls have not been sent, oldest first
-	runs       map[messages.CallID]*InProcessLane
-	stuck      int // of runs
-	lending    int // of runs, without the stuck ones
-	alone      *InProcessLane
-	holding    bool // admit keeps calls from starting
-	completed  int64
-	stopping   bool
-	closed     bool
-	untold     []laneEvent
-	delivering bool
-}
-
-type laneEvent struct {
-	lane  *InProcessLane
-	event Event
+	mu        sync.Mutex           // guards the remaining fields, and the lanes
+	env       messages.Environment // of the first lane
+	manifest  string               // empty until the runner is ready
+	unready   []*InProcessLane
+	waiting   []*InProcessLane // their first calls have not been sent, oldest first
+	runs      map[messages.CallID]*InProcessLane
+	stuck     int // of runs
+	lending   int // of runs, without the stuck ones
+	alone     *InProcessLane
+	holding   bool // admit keeps calls from starting
+	completed int64
+	stopping  bool
+	closed    bool
+	courier   courier
 }
 
 // NewInProcess returns an InProcess. Its runner starts with the first lane.
 func NewInProcess(config InProcessConfig) *InProcess {
 	p := &InProcess{config: config, requests: newMemoryPipe(0), responses: newMemoryPipe(maxUnreadResponses), returned: make(chan struct{}),
 		wake: make(chan struct{}, 1), schedulerDelay: schedulerDelay, runs: map[messages.CallID]*InProcessLane{}}
+	p.courier.mu = &p.mu
 	p.pipe = NewPipe(p.requests)
 	p.pipe.together, p.pipe.pooled, p.pipe.deadlines = true, true, true
 	return p
@@ -98,7 +93,7 @@ func (p *InProcess) Join(env messages.Environment, events func(...Event)) (*InPr
 			return nil, err
 		}
 	}
-	l := &InProcessLane{of: p, events: events}
+	l := &InProcessLane{of: p, virtualWorker: virtualWorker{courier: &p.courier, events: events}}
 	if p.manifest == "" {
 		p.unready = append(p.unready, l)
 	} else {
@@ -177,26 +172,6 @@ func (p *InProcess) changed() {
 			l.end()
 		}
 	}
-}
-
-// deliver calls the lanes' receivers without the lock, because they may call back.
-func (p *InProcess) deliver() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.untold) > 0 {
-		batch := p.untold
-		p.untold = nil
-		p.mu.Unlock()
-		for len(batch) > 0 {
-			l, some := batch[0].lane, make([]Event, 0, 2)
-			for ; len(batch) > 0 && batch[0].lane == l; batch = batch[1:] {
-				some = append(some, batch[0].event)
-			}
-			l.events(some...)
-		}
-		p.mu.Lock()
-	}
-	p.delivering = false
 }
 
 func (p *InProcess) stuckCalls() (all []*messages.StuckCall) {

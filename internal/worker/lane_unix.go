@@ -3,10 +3,8 @@
 package worker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -16,82 +14,23 @@ import (
 // with other lanes. Other functions run in its own process, unless Sharing.Processes is set. In that
 // case, one goroutine delivers the events of all lanes of the pool, so a receiver must not block.
 type Lane struct {
-	loops  *loops
-	events func(...Event)
+	virtualWorker
+	loops *loops
 
 	// loops.mu guards the remaining fields.
-	queue    []Work     // calls without a response
-	ready    bool       // Ready was emitted
-	on       *loop      // has the first call in the queue
-	begun    bool       // that call has started
-	lends    bool       // that call is waiting for another
-	overdue  bool       // that call was cancelled, and has outlasted its grace period
-	sent     uint64     // identifies its dispatch within the pool
-	seq      uint64     // its sequence number in the process
-	size     int        // of its frame
-	said     callOutput // its output
+	ready    bool   // Ready was emitted
+	on       *loop  // has the first call in the queue
+	overdue  bool   // that call was cancelled, and has outlasted its grace period
+	sent     uint64 // identifies its dispatch within the pool
+	size     int    // of its frame
 	own      *Process
 	ownEnded int64 // calls that its own process has completed
 	starting bool  // its own process is starting
 	apart    int   // queued calls that were sent to its own process
-	over     bool  // it accepts no more calls
-	ended    bool  // Exited was emitted
-	reason   string
-	untold   []Event
-	emitting bool
 
 	in             *laneQueue
 	previous, next *Lane
 	queuedAt       time.Time // of the first call; set only with a dispatcher
-}
-
-// emit delivers events in order on another goroutine, because the receiver may call back into the
-// lane.
-func (l *Lane) emit(some ...Event) {
-	if l.untold = append(l.untold, some...); l.emitting {
-		return
-	}
-	l.emitting = true
-	if o := l.loops; o.pooled != nil {
-		if o.untold = append(o.untold, l); !o.delivering {
-			o.delivering = true
-			go o.deliver()
-		}
-		return
-	}
-	go func() {
-		l.loops.mu.Lock()
-		defer l.loops.mu.Unlock()
-		for len(l.untold) > 0 {
-			some := l.untold
-			l.untold = nil
-			l.loops.mu.Unlock()
-			l.events(some...)
-			l.loops.mu.Lock()
-		}
-		l.emitting = false
-	}()
-}
-
-// deliver delivers the events of all lanes, so that a call needs no goroutine of its own.
-func (o *loops) deliver() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	var events [][]Event
-	for len(o.untold) > 0 {
-		lanes := o.untold
-		o.untold, events = nil, slices.Grow(events[:0], len(lanes))
-		for _, l := range lanes {
-			events = append(events, l.untold)
-			l.untold, l.emitting = nil, false
-		}
-		o.mu.Unlock()
-		for i, l := range lanes {
-			l.events(events[i]...)
-		}
-		o.mu.Lock()
-	}
-	o.delivering = false
 }
 
 // isWaiting reports whether the lane's first call waits for a loop.
@@ -101,10 +40,9 @@ func (l *Lane) isWaiting() bool { return l.in != nil && l.on == nil }
 func (l *Lane) Send(works ...Work) error {
 	l.loops.mu.Lock()
 	defer l.loops.mu.Unlock()
-	if l.over {
-		return refused(works, messages.Unavailable, "the worker has exited")
+	if err := l.enqueue(works); err != nil {
+		return err
 	}
-	l.queue = append(l.queue, works...)
 	l.advance()
 	l.loops.serve()
 	return nil
@@ -194,13 +132,8 @@ func (l *Lane) begins(e Begun) {
 }
 
 func (l *Lane) done(e *Done) {
-	if l.queue[0] = (Work{}); len(l.queue) == 1 {
-		l.queue = l.queue[:0] // the next call reuses the memory
-	} else {
-		l.queue = l.queue[1:]
-	}
 	delete(l.loops.suspects, e.Call)
-	l.emit(e)
+	l.respond(e)
 	l.proceed()
 }
 
@@ -236,10 +169,7 @@ func (l *Lane) recall() (works int) {
 	if l.isWaiting() {
 		l.dequeue()
 	}
-	works = len(l.queue) - kept
-	clear(l.queue[kept:])
-	l.queue = l.queue[:kept]
-	return works
+	return l.recallAfter(kept)
 }
 
 // Terminate interrupts the running call like SIGTERM, and stops the lane. If the call outlasts the
@@ -256,8 +186,7 @@ func (l *Lane) Fence(time.Time) { l.Kill() }
 func (l *Lane) stop(reason string, grace time.Duration) {
 	l.loops.mu.Lock()
 	defer l.loops.mu.Unlock()
-	if !l.over {
-		l.over, l.reason = true, reason
+	if l.markStopped(reason) {
 		l.recall()
 	}
 	if l.own != nil && grace > 0 {
@@ -307,14 +236,13 @@ func (l *Lane) end(e Exited) {
 	if l.ended {
 		return
 	}
-	l.over, l.ended = true, true
 	if l.isWaiting() {
 		l.dequeue()
 	}
 	if l.own != nil {
 		l.own.Kill()
 	}
-	l.emit(e)
+	l.exit(e)
 	l.loops.left(l)
 }
 
@@ -331,7 +259,7 @@ func (l *Lane) Resume() {
 func (l *Lane) Appended(call messages.CallID, attempt uint32) {
 	l.loops.mu.Lock()
 	defer l.loops.mu.Unlock()
-	if l.on != nil && l.begun && l.queue[0].Call == call && l.queue[0].Attempt == attempt {
+	if l.on != nil && l.begun && l.isFirst(call, attempt) {
 		l.on.notify(seqFrame(frameAppended, l.seq))
 	} else if l.own != nil {
 		l.own.Appended(call, attempt)
@@ -390,7 +318,7 @@ func (l *Lane) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
 	l.loops.mu.Lock()
 	defer l.loops.mu.Unlock()
 	call, attempt := messages.CallIDFrom(q.GetCall()), q.GetAfter().GetAttempt()
-	if l.on != nil && l.queue[0].Call == call && l.queue[0].Attempt == attempt {
+	if l.on != nil && l.isFirst(call, attempt) {
 		return l.said.since(q.GetAfter())
 	}
 	if l.own != nil {
@@ -406,36 +334,4 @@ func (l *Lane) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
 		}
 	}
 	return &messages.PrintedAnswer{}
-}
-
-// callOutput is the retained output of a running call.
-type callOutput struct {
-	progress *messages.Progress
-	first    []byte
-	last     []byte
-	all      int
-}
-
-func (s *callOutput) add(e said) {
-	s.progress = e.progress
-	s.all += len(e.text)
-	s.first = append(s.first, e.text[:min(len(e.text), maxFirst-min(len(s.first), maxFirst))]...)
-	if s.last = append(s.last, e.text...); len(s.last) > 2*maxLive {
-		s.last = slices.Clone(s.last[len(s.last)-maxLive:])
-	}
-}
-
-func (s *callOutput) since(after *messages.LogPlace) *messages.PrintedAnswer {
-	begin := min(max(after.GetOwn(), uint64(s.all-len(s.last))), uint64(s.all))
-	text := s.last[len(s.last)-(s.all-int(begin)):]
-	return &messages.PrintedAnswer{Known: true, Text: bytes.ToValidUTF8(text, []byte("\uFFFD")), Dropped: begin - min(after.GetOwn(), begin), Progress: s.progress,
-		Place: &messages.LogPlace{Attempt: after.GetAttempt(), Own: uint64(s.all), Others: after.GetOthers()}}
-}
-
-func (s *callOutput) log(bound int) []byte {
-	begin := s.first
-	if s.all == len(s.last) {
-		begin = s.last // all of it
-	}
-	return bytes.ToValidUTF8(messages.ShortLog(begin, s.last, s.all, bound), []byte("\uFFFD"))
 }

@@ -13,11 +13,12 @@ func group(t *testing.T) (*loops, lane) {
 	env.Sharing = &messages.Sharing{Code: t.Name(), Calls: 1}
 	o := newLoops(launcher(t, Limits{}), env)
 	l := lane{t: t, events: make(chan Event, 10)}
-	l.Lane = &Lane{loops: o, ready: true, events: func(some ...Event) {
+	l.Lane = o.newLane(func(some ...Event) {
 		for _, e := range some {
 			l.events <- e
 		}
-	}}
+	})
+	l.ready = true
 	o.lanes[l.Lane] = struct{}{}
 	return o, l
 }
@@ -59,7 +60,8 @@ func TestFailedExtraProcessBacksOff(t *testing.T) {
 	o, l := group(t)
 	runs := &loop{of: o, ready: true, runs: map[running]*Lane{{}: {}}}
 	fails := &loop{of: o, runs: map[running]*Lane{}}
-	pending := &Lane{loops: o, ready: true, events: l.Lane.events, queue: []Work{work("f", "f")}}
+	pending := o.newLane(l.Lane.events)
+	pending.ready, pending.queue = true, []Work{work("f", "f")}
 	o.all = []*loop{runs, fails}
 	o.waiting.pushBack(pending)
 	fails.handleEvents([]Event{Exited{Reason: "exit status 70"}})

@@ -39,9 +39,8 @@ type loops struct {
 	alive    int    // processes that have not exited
 	manifest string // of the latest process, on an external node or with a dispatcher
 
-	flushing   bool    // a goroutine will send the loops' outboxes
-	delivering bool    // a goroutine is delivering events
-	untold     []*Lane // with a dispatcher, the lanes that have events
+	flushing bool    // a goroutine will send the loops' outboxes
+	courier  courier // of all lanes, if there is a dispatcher
 }
 
 // loop is one process of the pool.
@@ -123,7 +122,7 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 	if o.sole {
 		o.reconfigure(env)
 	}
-	lane := &Lane{loops: o, events: events}
+	lane := o.newLane(events)
 	o.lanes[lane], o.unready[lane] = struct{}{}, struct{}{}
 	o.serve()
 	return lane, nil
@@ -132,10 +131,19 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 func newLoops(l *Launcher, env messages.Environment) *loops {
 	o := &loops{launcher: l, env: env, sole: l.isSole(env), lanes: map[*Lane]struct{}{}, unready: map[*Lane]struct{}{},
 		apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
+	o.courier.mu = &o.mu
 	if env.Sharing.Processes > 0 {
 		o.pooled = newDispatcher(o)
 	}
 	return o
+}
+
+func (o *loops) newLane(events func(...Event)) *Lane {
+	c := &o.courier
+	if o.pooled == nil {
+		c = &courier{mu: &o.mu}
+	}
+	return &Lane{loops: o, virtualWorker: virtualWorker{courier: c, events: events}}
 }
 
 // serve dispatches waiting calls to loops, and starts more loops if needed.
@@ -259,7 +267,7 @@ func (p *loop) flush() {
 			failed, w := l, &works[0]
 			l, works = l.next, works[1:]
 			p.release(running{w.Call, w.Attempt})
-			failed.done(&Done{Call: w.Call, Attempt: w.Attempt, Outcome: messages.Outcome_BAD_RESULT, Failure: &messages.Failure{Type: "too_large", Message: err.Error()}})
+			failed.done(failed.tooLarge(err))
 		} else if err != nil { // it has just exited, and Exited follows
 			p.draining = true
 			p.requeue(len(works))
