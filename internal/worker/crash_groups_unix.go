@@ -22,41 +22,41 @@ const (
 // A crashGroup is a set of calls that lost their process. They run again in a process that takes no
 // others, so that repeated division finds the call that causes a crash.
 type crashGroup struct {
-	waiting  laneQueue
+	waiting  workerQueue
 	members  int   // the calls that have not completed
 	process  *loop // nil in a sole pool
 	unplaced bool  // it is in the dispatcher's list
 }
 
-// lost ends the lanes whose calls had started in a process that has exited.
-func (d *dispatcher) lost(p *loop, lanes []*Lane, e Exited) {
-	slices.SortFunc(lanes, func(a, b *Lane) int { return cmp.Compare(a.seq, b.seq) })
-	culprit := p.culprit(lanes)
-	if culprit == nil && len(lanes) > 0 && e.Tail != "" && d.launcher.config.External == nil {
-		lanes[0].emit(SharedOutput{Text: []byte(e.Tail)})
+// lost ends the workers whose calls had started in a process that has exited.
+func (d *dispatcher) lost(p *loop, workers []*PoolWorker, e Exited) {
+	slices.SortFunc(workers, func(a, b *PoolWorker) int { return cmp.Compare(a.seq, b.seq) })
+	culprit := p.culprit(workers)
+	if culprit == nil && len(workers) > 0 && e.Tail != "" && d.launcher.config.External == nil {
+		workers[0].emit(SharedOutput{Text: []byte(e.Tail)})
 	}
 	unfinished := map[running][]*Done{}
 	for _, done := range e.Unfinished {
 		unfinished[running{done.Call, done.Attempt}] = []*Done{done}
 	}
 	var again []messages.CallID
-	for _, l := range lanes {
-		w := &l.queue[0]
-		exit := Exited{Reason: e.Reason, Log: l.said.log(d.launcher.config.Limits.Log), Loaded: true, Unfinished: unfinished[running{w.Call, w.Attempt}]}
+	for _, v := range workers {
+		w := &v.queue[0]
+		exit := Exited{Reason: e.Reason, Log: v.said.log(d.launcher.config.Limits.Log), Loaded: true, Unfinished: unfinished[running{w.Call, w.Attempt}]}
 		switch {
-		case l == culprit:
+		case v == culprit:
 			exit.Tail, exit.Excess = e.Tail, e.Excess
-		case l.over:
-			exit.Reason = l.reason
+		case v.over:
+			exit.Reason = v.reason
 		case p.killedFor != nil:
 			exit.Reason, exit.Spared = reasonInnocent, true
 		default:
 			exit.Spared = true
 		}
-		if !l.over { // the culprit too, or its retry would crash a shared process again
+		if !v.over { // the culprit too, or its retry would crash a shared process again
 			again = append(again, w.Call)
 		}
-		l.end(exit)
+		v.end(exit)
 	}
 	if p.killedFor != nil {
 		d.divide(again, 1)
@@ -65,15 +65,15 @@ func (d *dispatcher) lost(p *loop, lanes []*Lane, e Exited) {
 	}
 }
 
-// culprit returns the lane whose call was alone in a crashed process, or nil.
-func (p *loop) culprit(lanes []*Lane) *Lane {
-	if p.of.sole && p.group != nil && len(lanes) > 1 { // waiting calls had no other process to run in
-		lanes = slices.DeleteFunc(slices.Clone(lanes), func(l *Lane) bool { return l.lends })
+// culprit returns the worker whose call was alone in a crashed process, or nil.
+func (p *loop) culprit(workers []*PoolWorker) *PoolWorker {
+	if p.of.sole && p.group != nil && len(workers) > 1 { // waiting calls had no other process to run in
+		workers = slices.DeleteFunc(slices.Clone(workers), func(v *PoolWorker) bool { return v.lends })
 	}
-	if len(lanes) != 1 || p.killedFor != nil {
+	if len(workers) != 1 || p.killedFor != nil {
 		return nil
 	}
-	return lanes[0]
+	return workers[0]
 }
 
 // divide puts calls into at most n new groups.

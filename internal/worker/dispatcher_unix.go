@@ -57,9 +57,9 @@ func (d *dispatcher) limit() int {
 	return d.env.Sharing.Processes
 }
 
-// queueOf returns the queue in which a lane's first call waits.
-func (d *dispatcher) queueOf(l *Lane) *laneQueue {
-	w := &l.queue[0]
+// queueOf returns the queue in which a worker's first call waits.
+func (d *dispatcher) queueOf(v *PoolWorker) *workerQueue {
+	w := &v.queue[0]
 	if g := d.groups[w.Call]; g != nil {
 		d.place(g)
 		return &g.waiting
@@ -108,7 +108,7 @@ func (d *dispatcher) assign() {
 	switch most := int(d.env.Sharing.MaxCalls); {
 	case len(d.usable) == 0 && d.waiting.length > 0 && most > 0:
 		d.grow((d.waiting.length + most - 1) / most)
-	case len(d.usable) == 0 && d.waiting.length > 0, len(d.all) == 0 && len(d.lanes) > 0, isCrowded:
+	case len(d.usable) == 0 && d.waiting.length > 0, len(d.all) == 0 && len(d.workers) > 0, isCrowded:
 		d.grow(1)
 	}
 	if unstarted == 0 || len(d.usable) == 0 {
@@ -129,12 +129,12 @@ func (d *dispatcher) assignNext() bool {
 	if best == nil {
 		return false
 	}
-	l := best.homed.first
-	if other := d.waiting.first; l == nil || other != nil && other.queuedAt.Before(l.queuedAt) {
-		l = other
-		d.homes.set(&l.queue[0], best)
+	v := best.homed.first
+	if other := d.waiting.first; v == nil || other != nil && other.queuedAt.Before(v.queuedAt) {
+		v = other
+		d.homes.set(&v.queue[0], best)
 	}
-	best.run(l)
+	best.run(v)
 	return true
 }
 
@@ -191,17 +191,17 @@ func (d *dispatcher) check() {
 		d.grow(len(d.usable))
 	}
 	if computing && d.starting == 0 && (d.paused || !d.canGrow()) && now.Sub(d.lastReady) >= releaseAfter {
-		for l := d.waiting.first; l != nil && now.Sub(l.queuedAt) >= releaseAfter; l = d.waiting.first {
-			l.dequeue()
-			l.done(l.released())
+		for v := d.waiting.first; v != nil && now.Sub(v.queuedAt) >= releaseAfter; v = d.waiting.first {
+			v.dequeue()
+			v.done(v.released())
 		}
 	}
 }
 
 // largestPending returns the size of the largest call that has not started.
 func (p *loop) largestPending() (size int) {
-	for l := p.pending.first; l != nil; l = l.next {
-		size = max(size, l.size)
+	for v := p.pending.first; v != nil; v = v.next {
+		size = max(size, v.size)
 	}
 	return size
 }

@@ -69,19 +69,19 @@ func (h *homes) set(w *Work, p *loop) {
 }
 
 // evict lets any process take the calls that wait for their home, from the first to last.
-func (o *loops) evict(last *Lane) {
-	for l := last; l != nil; {
-		previous := l.previous
-		l.dequeue()
-		o.waiting.pushFront(l)
-		l = previous
+func (o *loops) evict(last *PoolWorker) {
+	for v := last; v != nil; {
+		previous := v.previous
+		v.dequeue()
+		o.waiting.pushFront(v)
+		v = previous
 	}
 }
 
-// lastBefore returns the last of the leading lanes that were queued before a time, or nil.
-func (q *laneQueue) lastBefore(t time.Time) (last *Lane) {
-	for l := q.first; l != nil && l.queuedAt.Before(t); l = l.next {
-		last = l
+// lastBefore returns the last of the leading workers that were queued before a time, or nil.
+func (q *workerQueue) lastBefore(t time.Time) (last *PoolWorker) {
+	for v := q.first; v != nil && v.queuedAt.Before(t); v = v.next {
+		last = v
 	}
 	return last
 }

@@ -75,11 +75,11 @@ func (p *InProcess) admitSome() (again, holding bool) {
 		if i < 0 || p.isReserved(p.waiting[i], now) {
 			break
 		}
-		l := p.waiting[i]
+		v := p.waiting[i]
 		p.waiting = slices.Delete(p.waiting, i, i+1)
-		l.run()
+		v.run()
 	}
-	var next *InProcessLane
+	var next *InProcessWorker
 	if i := p.nextWaiting(); i >= 0 {
 		next = p.waiting[i]
 	}
@@ -95,20 +95,20 @@ func (p *InProcess) active() int { return len(p.runs) - p.stuck - p.lending }
 // nextWaiting returns the position of the next call to start, or -1. A call waits for the handler of its
 // earlier attempt, which can outlast its lease.
 func (p *InProcess) nextWaiting() int {
-	return slices.IndexFunc(p.waiting, func(l *InProcessLane) bool { return p.runs[l.queue[0].Call] == nil })
+	return slices.IndexFunc(p.waiting, func(v *InProcessWorker) bool { return p.runs[v.queue[0].Call] == nil })
 }
 
 // isReserved reports whether a call is running alone, or next must wait until it can. next may be nil.
 // Calls that wait for others do not count, because those may have to start here.
-func (p *InProcess) isReserved(next *InProcessLane, now time.Time) bool {
+func (p *InProcess) isReserved(next *InProcessWorker, now time.Time) bool {
 	if p.alone != nil && !p.alone.lends {
 		return true
 	}
 	if next == nil || !runsAlone(&next.queue[0]) {
 		return false
 	}
-	for _, l := range p.runs {
-		if !l.stuck && !l.lends && now.Sub(l.since) < maxAloneWait {
+	for _, v := range p.runs {
+		if !v.stuck && !v.lends && now.Sub(v.since) < maxAloneWait {
 			return true
 		}
 	}
@@ -118,19 +118,19 @@ func (p *InProcess) isReserved(next *InProcessLane, now time.Time) bool {
 // releaseWaiting returns the calls that have waited too long, so that other nodes can run them. A call
 // that will run alone stays while it is next, because nothing else may start before it.
 func (p *InProcess) releaseWaiting(now time.Time) {
-	var kept *InProcessLane
+	var kept *InProcessWorker
 	if i := p.nextWaiting(); i >= 0 && p.alone == nil && runsAlone(&p.waiting[i].queue[0]) {
 		kept = p.waiting[i]
 	}
-	var released []*InProcessLane
-	p.waiting = slices.DeleteFunc(p.waiting, func(l *InProcessLane) bool {
-		late := l != kept && now.Sub(l.since) >= releaseAfter
+	var released []*InProcessWorker
+	p.waiting = slices.DeleteFunc(p.waiting, func(v *InProcessWorker) bool {
+		late := v != kept && now.Sub(v.since) >= releaseAfter
 		if late {
-			released = append(released, l)
+			released = append(released, v)
 		}
 		return late
 	})
-	for _, l := range released {
-		l.done(l.released())
+	for _, v := range released {
+		v.done(v.released())
 	}
 }

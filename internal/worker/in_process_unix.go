@@ -54,15 +54,15 @@ type InProcess struct {
 	background          sync.WaitGroup
 	schedulerDelay      func() time.Duration // tests replace it
 
-	mu        sync.Mutex           // guards the remaining fields, and the lanes
-	env       messages.Environment // of the first lane
+	mu        sync.Mutex           // guards the remaining fields, and the workers
+	env       messages.Environment // of the first worker
 	manifest  string               // empty until the runner is ready
-	unready   []*InProcessLane
-	waiting   []*InProcessLane // their first calls have not been sent, oldest first
-	runs      map[messages.CallID]*InProcessLane
+	unready   []*InProcessWorker
+	waiting   []*InProcessWorker // their first calls have not been sent, oldest first
+	runs      map[messages.CallID]*InProcessWorker
 	stuck     int // of runs
 	lending   int // of runs, without the stuck ones
-	alone     *InProcessLane
+	alone     *InProcessWorker
 	holding   bool // admit keeps calls from starting
 	completed int64
 	stopping  bool
@@ -70,10 +70,10 @@ type InProcess struct {
 	courier   courier
 }
 
-// NewInProcess returns an InProcess. Its runner starts with the first lane.
+// NewInProcess returns an InProcess. Its runner starts with the first worker.
 func NewInProcess(config InProcessConfig) *InProcess {
 	p := &InProcess{config: config, requests: newMemoryPipe(0), responses: newMemoryPipe(maxUnreadResponses), returned: make(chan struct{}),
-		wake: make(chan struct{}, 1), schedulerDelay: schedulerDelay, runs: map[messages.CallID]*InProcessLane{}}
+		wake: make(chan struct{}, 1), schedulerDelay: schedulerDelay, runs: map[messages.CallID]*InProcessWorker{}}
 	p.courier.mu = &p.mu
 	p.pipe = NewPipe(p.requests)
 	p.pipe.together, p.pipe.pooled, p.pipe.deadlines = true, true, true
@@ -82,7 +82,7 @@ func NewInProcess(config InProcessConfig) *InProcess {
 
 // Join returns a worker that runs one call at a time. One goroutine delivers the events of all such
 // workers, so events must not block.
-func (p *InProcess) Join(env messages.Environment, events func(...Event)) (*InProcessLane, error) {
+func (p *InProcess) Join(env messages.Environment, events func(...Event)) (*InProcessWorker, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -93,13 +93,13 @@ func (p *InProcess) Join(env messages.Environment, events func(...Event)) (*InPr
 			return nil, err
 		}
 	}
-	l := &InProcessLane{of: p, virtualWorker: virtualWorker{courier: &p.courier, events: events}}
+	v := &InProcessWorker{of: p, virtualWorker: virtualWorker{courier: &p.courier, events: events}}
 	if p.manifest == "" {
-		p.unready = append(p.unready, l)
+		p.unready = append(p.unready, v)
 	} else {
-		l.emit(Ready{Manifest: p.manifest})
+		v.emit(Ready{Manifest: p.manifest})
 	}
-	return l, nil
+	return v, nil
 }
 
 func (p *InProcess) start(env messages.Environment) error {
@@ -126,7 +126,7 @@ func (p *InProcess) start(env messages.Environment) error {
 	return nil
 }
 
-// handleEvents passes the runner's events to the lanes.
+// handleEvents passes the runner's events to the workers.
 func (p *InProcess) handleEvents(some ...Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -134,8 +134,8 @@ func (p *InProcess) handleEvents(some ...Event) {
 		switch e := e.(type) {
 		case Ready:
 			p.manifest = e.Manifest
-			for _, l := range p.unready {
-				l.emit(e)
+			for _, v := range p.unready {
+				v.emit(e)
 			}
 			p.unready = nil
 		case Begun:
@@ -143,8 +143,8 @@ func (p *InProcess) handleEvents(some ...Event) {
 		case *Done:
 			p.runs[e.Call].returned(e)
 		case Append:
-			if l := p.runs[e.Call]; !l.stuck {
-				l.emit(e)
+			if v := p.runs[e.Call]; !v.stuck {
+				v.emit(e)
 			} else if e.Unstage != nil {
 				e.Unstage()
 			}
@@ -168,8 +168,8 @@ func (p *InProcess) changed() {
 		}
 	}
 	if p.stopping && p.stuck > 0 && p.stuck == len(p.runs) { // the node must not wait for these
-		for _, l := range p.runs {
-			l.end()
+		for _, v := range p.runs {
+			v.end()
 		}
 	}
 }
@@ -178,9 +178,9 @@ func (p *InProcess) stuckCalls() (all []*messages.StuckCall) {
 	if p.stuck == 0 {
 		return nil
 	}
-	for _, l := range p.runs {
-		if l.stuck {
-			all = append(all, l.describe())
+	for _, v := range p.runs {
+		if v.stuck {
+			all = append(all, v.describe())
 		}
 	}
 	slices.SortFunc(all, func(a, b *messages.StuckCall) int {
@@ -264,8 +264,8 @@ func (p *InProcess) Close() error {
 	p.background.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, l := range p.runs {
-		l.markStuck()
+	for _, v := range p.runs {
+		v.markStuck()
 	}
 	if calls := p.stuckCalls(); len(calls) > 0 {
 		return stuckError(calls)

@@ -13,13 +13,13 @@ func group(t *testing.T) (*loops, lane) {
 	env.Sharing = &messages.Sharing{Code: t.Name(), Calls: 1}
 	o := newLoops(launcher(t, Limits{}), env)
 	l := lane{t: t, events: make(chan Event, 10)}
-	l.Lane = o.newLane(func(some ...Event) {
+	l.PoolWorker = o.newWorker(func(some ...Event) {
 		for _, e := range some {
 			l.events <- e
 		}
 	})
 	l.ready = true
-	o.lanes[l.Lane] = struct{}{}
+	o.workers[l.PoolWorker] = struct{}{}
 	return o, l
 }
 
@@ -27,7 +27,7 @@ func group(t *testing.T) (*loops, lane) {
 func TestALaneThatWasStoppedEnds(t *testing.T) {
 	o, l := group(t)
 	w := work("f", "f")
-	p := &loop{of: o, ready: true, runs: map[running]*Lane{{w.Call, w.Attempt}: l.Lane}}
+	p := &loop{of: o, ready: true, runs: map[running]*PoolWorker{{w.Call, w.Attempt}: l.PoolWorker}}
 	o.all, l.queue, l.on, l.over, l.reason = []*loop{p}, []Work{w}, p, true, "was stopped"
 	p.handleEvents([]Event{alone{sent{call: w.Call, attempt: w.Attempt}}})
 	if e := next[Exited](l); e.Reason != "was stopped" {
@@ -38,7 +38,7 @@ func TestALaneThatWasStoppedEnds(t *testing.T) {
 // The last lane left while the process was starting.
 func TestProcessStopsIfNoLaneIsLeft(t *testing.T) {
 	o, _ := group(t)
-	o.lanes, o.gone = nil, true
+	o.workers, o.gone = nil, true
 	o.start()
 	p := o.all[0]
 	for process := (*Process)(nil); process == nil; {
@@ -58,9 +58,9 @@ func TestProcessStopsIfNoLaneIsLeft(t *testing.T) {
 // It is not retried in a tight loop while another process runs.
 func TestFailedExtraProcessBacksOff(t *testing.T) {
 	o, l := group(t)
-	runs := &loop{of: o, ready: true, runs: map[running]*Lane{{}: {}}}
-	fails := &loop{of: o, runs: map[running]*Lane{}}
-	pending := o.newLane(l.Lane.events)
+	runs := &loop{of: o, ready: true, runs: map[running]*PoolWorker{{}: {}}}
+	fails := &loop{of: o, runs: map[running]*PoolWorker{}}
+	pending := o.newWorker(l.PoolWorker.events)
 	pending.ready, pending.queue = true, []Work{work("f", "f")}
 	o.all = []*loop{runs, fails}
 	o.waiting.pushBack(pending)
@@ -75,7 +75,7 @@ func TestFailedExtraProcessBacksOff(t *testing.T) {
 // It is not replaced in a tight loop. No lane is notified, so no lane's backoff applies.
 func TestIdleProcessCrashBacksOff(t *testing.T) {
 	o, _ := group(t)
-	p := &loop{of: o, ready: true, runs: map[running]*Lane{}}
+	p := &loop{of: o, ready: true, runs: map[running]*PoolWorker{}}
 	o.all = []*loop{p}
 	p.handleEvents([]Event{Exited{Reason: "exit status 1"}})
 	o.mu.Lock()
@@ -88,7 +88,7 @@ func TestIdleProcessCrashBacksOff(t *testing.T) {
 // It is not retried immediately, since an idle lane would request it endlessly.
 func TestTheOnlyProcessDoesNotStart(t *testing.T) {
 	o, _ := group(t)
-	p := &loop{of: o, runs: map[running]*Lane{}}
+	p := &loop{of: o, runs: map[running]*PoolWorker{}}
 	o.all = []*loop{p}
 	p.handleEvents([]Event{Exited{Reason: "the node is stopping"}})
 	o.mu.Lock()

@@ -19,18 +19,18 @@ import (
 const idleTimeout = 2 * time.Second
 
 // loops is a pool of processes that run the same code's calls concurrently, each in an event loop.
-// Callers get a Lane, which sends one call at a time to a loop with free capacity.
+// Callers get a PoolWorker, which sends one call at a time to a loop with free capacity.
 type loops struct {
 	launcher *Launcher
 	env      messages.Environment // mu guards it
 	sole     bool
 	pooled   *dispatcher // nil without Sharing.Processes
 
-	mu       sync.Mutex // guards the remaining fields, the loops and the lanes
+	mu       sync.Mutex // guards the remaining fields, the loops and the workers
 	all      []*loop
-	lanes    map[*Lane]struct{}
-	unready  map[*Lane]struct{}       // the lanes that have not emitted Ready
-	waiting  laneQueue                // lanes with a call for any loop, oldest first
+	workers  map[*PoolWorker]struct{}
+	unready  map[*PoolWorker]struct{} // the workers that have not emitted Ready
+	waiting  workerQueue              // workers with a call for any loop, oldest first
 	apart    map[string]bool          // functions that are not coroutines, and would block a loop
 	suspects map[messages.CallID]bool // without a dispatcher, the calls that shared a process when it died
 	sends    uint64
@@ -40,31 +40,31 @@ type loops struct {
 	manifest string // of the latest process, on an external node or with a dispatcher
 
 	flushing bool    // a goroutine will send the loops' outboxes
-	courier  courier // of all lanes, if there is a dispatcher
+	courier  courier // of all workers, if there is a dispatcher
 }
 
 // loop is one process of the pool.
 type loop struct {
 	*Process  // nil while it is being started
 	of        *loops
-	runs      map[running]*Lane
-	pending   laneQueue // the lanes in runs whose calls have not started, in the order of sending
-	outbox    []Work    // the last of those calls, which have not been written yet
-	lending   int       // the calls that are waiting for others
+	runs      map[running]*PoolWorker
+	pending   workerQueue // the workers in runs whose calls have not started, in the order of sending
+	outbox    []Work      // the last of those calls, which have not been written yet
+	lending   int         // the calls that are waiting for others
 	ready     bool
-	blocker   *Lane // its call blocks the others
-	draining  bool  // it accepts no more calls
-	stale     bool  // in a sole pool, it is replaced as soon as it is idle
-	calls     int64 // calls sent, except recalled ones
-	ended     int64 // calls completed
-	killedFor *Lane // the lane whose stuck call got the process killed
+	blocker   *PoolWorker // its call blocks the others
+	draining  bool        // it accepts no more calls
+	stale     bool        // in a sole pool, it is replaced as soon as it is idle
+	calls     int64       // calls sent, except recalled ones
+	ended     int64       // calls completed
+	killedFor *PoolWorker // the worker whose stuck call got the process killed
 	idle      *time.Timer
 	sample    cpuSample
 
 	// Only a dispatcher uses the remaining fields.
 	pace      pace
 	stalled   bool        // it has not reached its recalled calls yet
-	homed     laneQueue   // the lanes that wait for this process
+	homed     workerQueue // the workers that wait for this process
 	group     *crashGroup // if set, it takes only that group's calls
 	overdue   int         // the cancelled calls that have outlasted their grace period
 	responses int         // to overdue frames
@@ -102,7 +102,7 @@ func Shares(env messages.Environment) bool {
 }
 
 // Join returns a worker that shares a process with other workers for the same code.
-func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane, error) {
+func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*PoolWorker, error) {
 	l.poolsMu.Lock()
 	defer l.poolsMu.Unlock()
 	if l.noJoins {
@@ -122,14 +122,14 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 	if o.sole {
 		o.reconfigure(env)
 	}
-	lane := o.newLane(events)
-	o.lanes[lane], o.unready[lane] = struct{}{}, struct{}{}
+	worker := o.newWorker(events)
+	o.workers[worker], o.unready[worker] = struct{}{}, struct{}{}
 	o.serve()
-	return lane, nil
+	return worker, nil
 }
 
 func newLoops(l *Launcher, env messages.Environment) *loops {
-	o := &loops{launcher: l, env: env, sole: l.isSole(env), lanes: map[*Lane]struct{}{}, unready: map[*Lane]struct{}{},
+	o := &loops{launcher: l, env: env, sole: l.isSole(env), workers: map[*PoolWorker]struct{}{}, unready: map[*PoolWorker]struct{}{},
 		apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
 	o.courier.mu = &o.mu
 	if env.Sharing.Processes > 0 {
@@ -138,22 +138,22 @@ func newLoops(l *Launcher, env messages.Environment) *loops {
 	return o
 }
 
-func (o *loops) newLane(events func(...Event)) *Lane {
+func (o *loops) newWorker(events func(...Event)) *PoolWorker {
 	c := &o.courier
 	if o.pooled == nil {
 		c = &courier{mu: &o.mu}
 	}
-	return &Lane{loops: o, virtualWorker: virtualWorker{courier: c, events: events}}
+	return &PoolWorker{loops: o, virtualWorker: virtualWorker{courier: c, events: events}}
 }
 
 // serve dispatches waiting calls to loops, and starts more loops if needed.
 func (o *loops) serve() {
 	if len(o.unready) > 0 && o.isReady() {
-		for l := range o.unready {
-			l.ready = true
-			l.emit(Ready{Manifest: o.manifest})
+		for v := range o.unready {
+			v.ready = true
+			v.emit(Ready{Manifest: o.manifest})
 		}
-		o.unready = map[*Lane]struct{}{} // iterating over a cleared map takes as long as before
+		o.unready = map[*PoolWorker]struct{}{} // iterating over a cleared map takes as long as before
 	}
 	if o.pooled != nil {
 		o.pooled.assign()
@@ -172,15 +172,15 @@ func (o *loops) serve() {
 			room += o.env.Sharing.Calls
 		}
 	}
-	if !o.paused && !(o.sole && o.alive > 0) && (o.waiting.length > room || len(o.lanes) > 0 && len(o.all) == 0) {
+	if !o.paused && !(o.sole && o.alive > 0) && (o.waiting.length > room || len(o.workers) > 0 && len(o.all) == 0) {
 		o.start()
 	}
 }
 
-// queueOf returns the queue in which a lane's first call waits.
-func (o *loops) queueOf(l *Lane) *laneQueue {
+// queueOf returns the queue in which a worker's first call waits.
+func (o *loops) queueOf(v *PoolWorker) *workerQueue {
 	if o.pooled != nil {
-		return o.pooled.queueOf(l)
+		return o.pooled.queueOf(v)
 	}
 	return &o.waiting
 }
@@ -195,7 +195,7 @@ func (p *loop) takes() bool {
 
 // start starts a process in the background, so that the holder of mu does not wait.
 func (o *loops) start() *loop {
-	p := &loop{of: o, runs: map[running]*Lane{}, pace: pace{window: maxWindow}}
+	p := &loop{of: o, runs: map[running]*PoolWorker{}, pace: pace{window: maxWindow}}
 	o.all = append(o.all, p)
 	o.alive++
 	env := o.env
@@ -221,14 +221,14 @@ func (o *loops) start() *loop {
 	return p
 }
 
-// run sends a lane's first call to the loop.
-func (p *loop) run(l *Lane) {
-	o, w := p.of, &l.queue[0]
+// run sends a worker's first call to the loop.
+func (p *loop) run(v *PoolWorker) {
+	o, w := p.of, &v.queue[0]
 	o.sends++
-	l.dequeue()
-	l.on, l.begun, l.lends, l.sent, l.said = p, false, false, o.sends, callOutput{}
-	p.runs[running{w.Call, w.Attempt}] = l
-	p.pending.pushBack(l)
+	v.dequeue()
+	v.on, v.begun, v.lends, v.sent, v.said = p, false, false, o.sends, callOutput{}
+	p.runs[running{w.Call, w.Attempt}] = v
+	p.pending.pushBack(v)
 	p.outbox = append(p.outbox, *w)
 	p.calls++
 	p.stale = p.stale || o.sole && p.isWorn()
@@ -253,19 +253,19 @@ func (p *loop) flush() {
 	if len(p.outbox) == 0 {
 		return
 	}
-	l := p.pending.last
+	v := p.pending.last
 	for range len(p.outbox) - 1 {
-		l = l.previous
+		v = v.previous
 	}
 	for works := p.outbox; len(works) > 0; {
 		seq := p.nextSeq()
 		err := p.Send(works...)
 		for end := p.nextSeq(); seq < end; seq++ {
-			l.seq, l.size, l, works = seq, p.frameSize(seq), l.next, works[1:]
+			v.seq, v.size, v, works = seq, p.frameSize(seq), v.next, works[1:]
 		}
 		if errors.Is(err, messages.Exhausted) { // no process would accept it
-			failed, w := l, &works[0]
-			l, works = l.next, works[1:]
+			failed, w := v, &works[0]
+			v, works = v.next, works[1:]
 			p.release(running{w.Call, w.Attempt})
 			failed.done(failed.tooLarge(err))
 		} else if err != nil { // it has just exited, and Exited follows
@@ -293,15 +293,15 @@ func (p *loop) handleEvents(some []Event) {
 				d.lastReady, d.backlogged = time.Now(), time.Time{}
 			}
 		case Begun:
-			l := p.runs[running{e.Call, e.Attempt}]
-			l.dequeue()
+			v := p.runs[running{e.Call, e.Attempt}]
+			v.dequeue()
 			p.pace.starts++
-			l.begins(e)
+			v.begins(e)
 		case *Done:
 			p.completed(e)
 		case Append:
-			if l := p.runs[running{e.Call, e.Attempt}]; !l.overdue {
-				l.emit(e)
+			if v := p.runs[running{e.Call, e.Attempt}]; !v.overdue {
+				v.emit(e)
 			} else if e.Unstage != nil {
 				e.Unstage()
 			}
@@ -314,18 +314,18 @@ func (p *loop) handleEvents(some []Event) {
 		case Stray, Warning:
 			o.report(e)
 		case alone:
-			l := p.release(running{e.of.call, e.of.attempt})
-			o.apart[l.queue[0].Function] = true
-			l.proceed()
+			v := p.release(running{e.of.call, e.of.attempt})
+			o.apart[v.queue[0].Function] = true
+			v.proceed()
 		case said:
 			p.runs[running{e.of.call, e.of.attempt}].said.add(e)
 		case waits:
 			p.markWaiting(p.runs[running{e.of.call, e.of.attempt}], e.blocks)
 		case goes:
-			l := p.runs[running{e.of.call, e.of.attempt}]
-			p.unblock(l)
-			p.setLends(l, false)
-			l.emit(Wants{})
+			v := p.runs[running{e.of.call, e.of.attempt}]
+			p.unblock(v)
+			p.setLends(v, false)
+			v.emit(Wants{})
 		case resumed:
 			p.stalled = false
 		case responsive:
@@ -339,15 +339,15 @@ func (p *loop) handleEvents(some []Event) {
 	o.serve()
 }
 
-// completed passes a response to its lane.
+// completed passes a response to its worker.
 func (p *loop) completed(e *Done) {
-	d, l := p.of.pooled, p.release(running{e.Call, e.Attempt})
-	if d != nil && !l.begun && !l.over { // it was recalled just as it was about to start
+	d, v := p.of.pooled, p.release(running{e.Call, e.Attempt})
+	if d != nil && !v.begun && !v.over { // it was recalled just as it was about to start
 		p.calls--
-		d.queueOf(l).pushFront(l)
+		d.queueOf(v).pushFront(v)
 		return
 	}
-	if l.overdue {
+	if v.overdue {
 		refuse(e)
 	}
 	if d != nil && e.Miss == 0 {
@@ -355,14 +355,14 @@ func (p *loop) completed(e *Done) {
 	}
 	p.ended++
 	e.Process, e.Number = p.PID(), p.ended
-	l.done(e)
+	v.done(e)
 }
 
-// report emits an event that belongs to no call. Any lane can report it.
+// report emits an event that belongs to no call. Any worker can report it.
 func (o *loops) report(e Event) {
-	for l := range o.lanes {
-		if l.ready {
-			l.emit(e)
+	for v := range o.workers {
+		if v.ready {
+			v.emit(e)
 			return
 		}
 	}
@@ -370,45 +370,45 @@ func (o *loops) report(e Event) {
 
 // markWaiting records that a call is waiting for another. It is called again when the wait starts or
 // stops blocking the loop.
-func (p *loop) markWaiting(l *Lane, blocks bool) {
-	if p.unblock(l); blocks {
-		p.blocker = l
+func (p *loop) markWaiting(v *PoolWorker, blocks bool) {
+	if p.unblock(v); blocks {
+		p.blocker = v
 		p.recallPending()
 	}
-	if !l.lends {
-		p.setLends(l, true)
-		l.emit(Lends{})
+	if !v.lends {
+		p.setLends(v, true)
+		v.emit(Lends{})
 	}
 }
 
-func (p *loop) setLends(l *Lane, lends bool) {
-	if lends && !l.lends {
+func (p *loop) setLends(v *PoolWorker, lends bool) {
+	if lends && !v.lends {
 		p.lending++
-	} else if l.lends && !lends {
+	} else if v.lends && !lends {
 		p.lending--
 	}
-	l.lends = lends
+	v.lends = lends
 }
 
-// unblock records that a lane's call has stopped blocking the loop. Another call may still block it.
-func (p *loop) unblock(l *Lane) {
-	if p.blocker == l {
+// unblock records that a worker's call has stopped blocking the loop. Another call may still block it.
+func (p *loop) unblock(v *PoolWorker) {
+	if p.blocker == v {
 		p.blocker = nil
 	}
 }
 
-// release releases the lane whose call has completed or will not start here.
-func (p *loop) release(r running) *Lane {
-	l := p.runs[r]
+// release releases the worker whose call has completed or will not start here.
+func (p *loop) release(r running) *PoolWorker {
+	v := p.runs[r]
 	delete(p.runs, r)
-	p.unblock(l)
-	p.setLends(l, false)
-	if l.overdue {
+	p.unblock(v)
+	p.setLends(v, false)
+	if v.overdue {
 		p.overdue--
 	}
-	l.dequeue()
-	l.on = nil
-	return l
+	v.dequeue()
+	v.on = nil
+	return v
 }
 
 // recallPending recalls calls that have not started, since they would wait a long time. It returns
@@ -426,10 +426,10 @@ func (p *loop) requeue(n int) {
 	for range n {
 		w := &p.pending.last.queue[0]
 		p.calls--
-		if l := p.release(running{w.Call, w.Attempt}); l.over {
-			l.finish()
+		if v := p.release(running{w.Call, w.Attempt}); v.over {
+			v.finish()
 		} else {
-			p.of.queueOf(l).pushFront(l)
+			p.of.queueOf(v).pushFront(v)
 		}
 	}
 }
@@ -495,9 +495,9 @@ func (p *loop) exited(e Exited) {
 	o.alive--
 	p.outbox = nil
 	p.requeue(p.pending.length)
-	var begun []*Lane
-	for _, l := range p.runs {
-		l.on, begun = nil, append(begun, l)
+	var begun []*PoolWorker
+	for _, v := range p.runs {
+		v.on, begun = nil, append(begun, v)
 	}
 	clear(p.runs)
 	if o.pooled != nil {
@@ -511,29 +511,29 @@ func (p *loop) exited(e Exited) {
 	if loaded {
 		return
 	}
-	for l := range o.lanes { // fail the waiting lanes, since another process would not start either
-		if !l.ready || l.isWaiting() && !o.isReady() {
-			e.Spared = l.ready
-			l.end(e)
+	for v := range o.workers { // fail the waiting workers, since another process would not start either
+		if !v.ready || v.isWaiting() && !o.isReady() {
+			e.Spared = v.ready
+			v.end(e)
 		}
 	}
-	if len(o.lanes) > 0 { // idle lanes would start the next process immediately
+	if len(o.workers) > 0 { // idle workers would start the next process immediately
 		o.pause()
 	}
 }
 
-// lost ends the lanes whose calls had started. If there are several, the culprit is unknown. None is
+// lost ends the workers whose calls had started. If there are several, the culprit is unknown. None is
 // blamed, and each gets its own process on its next attempt.
-func (p *loop) lost(begun []*Lane, e Exited) {
+func (p *loop) lost(begun []*PoolWorker, e Exited) {
 	o := p.of
-	for _, l := range begun {
-		gone := Exited{Reason: e.Reason, Tail: e.Tail, Log: l.said.log(o.launcher.config.Limits.Log), Loaded: true, Unfinished: e.Unfinished}
-		if p.killedFor != nil && p.killedFor != l {
+	for _, v := range begun {
+		gone := Exited{Reason: e.Reason, Tail: e.Tail, Log: v.said.log(o.launcher.config.Limits.Log), Loaded: true, Unfinished: e.Unfinished}
+		if p.killedFor != nil && p.killedFor != v {
 			gone.Reason, gone.Spared = reasonInnocent, true
 		} else if p.killedFor == nil && len(begun) > 1 {
-			gone.Spared, o.suspects[l.queue[0].Call] = true, true
+			gone.Spared, o.suspects[v.queue[0].Call] = true, true
 		}
-		l.end(gone)
+		v.end(gone)
 	}
 }
 
@@ -551,11 +551,11 @@ func (o *loops) pause() {
 	})
 }
 
-// left removes a lane. After the last one, the processes exit unless another lane joins soon.
-func (o *loops) left(l *Lane) {
-	delete(o.lanes, l)
-	delete(o.unready, l)
-	if len(o.lanes) > 0 || o.sole {
+// left removes a worker. After the last one, the processes exit unless another worker joins soon.
+func (o *loops) left(v *PoolWorker) {
+	delete(o.workers, v)
+	delete(o.unready, v)
+	if len(o.workers) > 0 || o.sole {
 		return
 	}
 	time.AfterFunc(idleTimeout, func() {
@@ -563,7 +563,7 @@ func (o *loops) left(l *Lane) {
 		defer o.launcher.poolsMu.Unlock()
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		if len(o.lanes) > 0 || o.launcher.loops[o.env.Sharing.Code] != o {
+		if len(o.workers) > 0 || o.launcher.loops[o.env.Sharing.Code] != o {
 			return
 		}
 		delete(o.launcher.loops, o.env.Sharing.Code)

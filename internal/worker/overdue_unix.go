@@ -20,12 +20,12 @@ const reasonInnocent = "was terminated because another call in the same process 
 // markOverdue handles a cancelled call that has outlasted its grace period. Its process takes no new
 // calls until it has stopped. Killing the process immediately would keep long calls from ever
 // completing when time limits are exceeded frequently.
-func (d *dispatcher) markOverdue(l *Lane) {
-	p := l.on
-	if l.overdue {
+func (d *dispatcher) markOverdue(v *PoolWorker) {
+	p := v.on
+	if v.overdue {
 		return
 	}
-	l.overdue = true
+	v.overdue = true
 	p.overdue++
 	p.recallPending()
 	p.killIfStuck()
@@ -33,15 +33,15 @@ func (d *dispatcher) markOverdue(l *Lane) {
 		time.AfterFunc(after, func() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			if l.on == p && !spared() {
-				p.killFor(l)
+			if v.on == p && !spared() {
+				p.killFor(v)
 			}
 		})
 	}
 	killUnless(d.stuckAfter, func() bool { return false })
 	if p.language != messages.Go { // it has no event loop that a call could block
 		responses := p.responses
-		p.pipe.frame(seqFrame(frameOverdue, l.seq))
+		p.pipe.frame(seqFrame(frameOverdue, v.seq))
 		killUnless(d.blockedAfter, func() bool { return p.responses > responses })
 	}
 	d.serve()
@@ -50,16 +50,16 @@ func (d *dispatcher) markOverdue(l *Lane) {
 // killIfStuck kills a process that has only overdue calls.
 func (p *loop) killIfStuck() {
 	if p.overdue > 0 && p.overdue == len(p.runs) {
-		for _, l := range p.runs {
-			p.killFor(l)
+		for _, v := range p.runs {
+			p.killFor(v)
 			return
 		}
 	}
 }
 
-func (p *loop) killFor(l *Lane) {
+func (p *loop) killFor(v *PoolWorker) {
 	if p.killedFor == nil {
-		p.killedFor, p.draining = l, true
+		p.killedFor, p.draining = v, true
 		p.Kill()
 	}
 }

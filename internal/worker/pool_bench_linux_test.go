@@ -23,8 +23,8 @@ func BenchmarkPool(b *testing.B) {
 			var sent, released atomic.Int64
 			var running sync.WaitGroup
 			for i := range min(c.lanes, b.N) {
-				w, joined := work(fmt.Sprint(i), c.function), make(chan *Lane, 1)
-				lane := sync.OnceValue(func() *Lane { return <-joined })
+				w, joined := work(fmt.Sprint(i), c.function), make(chan *PoolWorker, 1)
+				lane := sync.OnceValue(func() *PoolWorker { return <-joined })
 				running.Add(1)
 				own, err := l.Join(env, func(some ...Event) {
 					for _, e := range some {

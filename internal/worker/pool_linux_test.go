@@ -111,7 +111,7 @@ func (p *testPool) join() lane {
 	l := lane{t: p.t, events: make(chan Event, 1000)}
 	events := l.events
 	var err error
-	l.Lane, err = p.launcher.Join(p.env, func(some ...Event) {
+	l.PoolWorker, err = p.launcher.Join(p.env, func(some ...Event) {
 		for _, e := range some {
 			switch e := e.(type) {
 			case SharedOutput:

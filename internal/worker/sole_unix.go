@@ -12,7 +12,7 @@ func (l *Launcher) isSole(env messages.Environment) bool {
 	return l.config.External != nil && env.Language == messages.Go
 }
 
-// reconfigure replaces the process of a sole pool if a new lane has other variables or secrets.
+// reconfigure replaces the process of a sole pool if a new worker has other variables or secrets.
 func (o *loops) reconfigure(env messages.Environment) {
 	if env.Sharing.Processes > 0 && o.pooled == nil { // the program has reported its concurrency in its manifest
 		o.pooled = newDispatcher(o)
@@ -24,8 +24,8 @@ func (o *loops) reconfigure(env messages.Environment) {
 	}
 }
 
-// hasRoom reports whether the process can take a lane's next call.
-func (p *loop) hasRoom(next *Lane) bool {
+// hasRoom reports whether the process can take a worker's next call.
+func (p *loop) hasRoom(next *PoolWorker) bool {
 	o := p.of
 	if !o.sole {
 		return len(p.runs) < o.env.Sharing.Calls
@@ -38,8 +38,8 @@ func (p *loop) hasRoom(next *Lane) bool {
 	}
 	// A stale process drains, and the suspect of a crash runs alone. But a call that waits for another
 	// must not keep that one from starting.
-	for r, l := range p.runs {
-		if !l.lends && (p.stale || o.suspects[r.call] || o.suspects[next.queue[0].Call]) {
+	for r, v := range p.runs {
+		if !v.lends && (p.stale || o.suspects[r.call] || o.suspects[next.queue[0].Call]) {
 			return false
 		}
 	}

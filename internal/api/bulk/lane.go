@@ -13,12 +13,12 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// lane stores some items of a request in order. It splits them into parts that fit one command, and
+// laneSender stores some items of a request in order. It splits them into parts that fit one command, and
 // proposes a part only after the previous one is durable. The order therefore holds even when a
 // resent request runs alongside the original.
 //
 // Its methods take the request's context, and a bounded one that also ends at the request's timeout.
-type lane struct {
+type laneSender struct {
 	*Service
 	request *connect.Request[messages.SendRequest]
 	results []*messages.SendResult // of the whole request; they start as skipped
@@ -27,7 +27,7 @@ type lane struct {
 	// the timeout of every resend.
 	checkLimit time.Duration
 
-	part    tasks.Lane
+	part    tasks.LanePart
 	pending []checked // the items of the part, and the rejected items between them
 }
 
@@ -39,7 +39,7 @@ type checked struct {
 }
 
 // send stores the items with the given indexes, and fills in their results.
-func (l *lane) send(ctx, bounded context.Context, indexes []int) {
+func (l *laneSender) send(ctx, bounded context.Context, indexes []int) {
 	began := time.Now()
 	for _, i := range indexes {
 		if bounded.Err() != nil {
@@ -66,7 +66,7 @@ func (l *lane) send(ctx, bounded context.Context, indexes []int) {
 }
 
 // flush stores the pending items, and reports whether the lane can continue.
-func (l *lane) flush(ctx, bounded context.Context) bool {
+func (l *laneSender) flush(ctx, bounded context.Context) bool {
 	var outcomes []tasks.Outcome
 	defect := l.serveItem(ctx, messagesconnect.TasksSendProcedure, func() error {
 		outcomes = l.tasks.ProposeLane(bounded, &l.part)
@@ -94,12 +94,12 @@ func (l *lane) flush(ctx, bounded context.Context) bool {
 		l.results[c.index] = result
 		blocked = blocked || blocksLane(l.request.Msg.Items[c.index], result.Error)
 	}
-	l.part, l.pending = tasks.Lane{}, l.pending[:0]
+	l.part, l.pending = tasks.LanePart{}, l.pending[:0]
 	return !blocked
 }
 
 // resultOf converts the outcome that get returns.
-func (l *lane) resultOf(ctx context.Context, get func() tasks.Outcome) *messages.SendResult {
+func (l *laneSender) resultOf(ctx context.Context, get func() tasks.Outcome) *messages.SendResult {
 	result := new(messages.SendResult)
 	result.Error = l.serveItem(ctx, messagesconnect.TasksSendProcedure, func() error {
 		outcome := get()
@@ -131,7 +131,7 @@ func isPermanent(err *messages.ErrorInfo) bool {
 
 // check authorizes and validates an item as Submit or SubmitBatch would. An item never waits for a
 // full mailbox, since that would delay the response for all other lanes.
-func (l *lane) check(ctx context.Context, item *messages.SendItem) (*tasks.Item, error) {
+func (l *laneSender) check(ctx context.Context, item *messages.SendItem) (*tasks.Item, error) {
 	switch run, batch := item.GetRun(), item.GetBatch(); {
 	case (run == nil) == (batch == nil):
 		return nil, messages.Errorf(messages.Invalid, "send", "item", "exactly one of the fields \"run\" and \"batch\" must be set")
@@ -151,7 +151,7 @@ func (l *lane) check(ctx context.Context, item *messages.SendItem) (*tasks.Item,
 }
 
 // headerOf returns the headers of the request, with the item's parent.
-func (l *lane) headerOf(item *messages.SendItem) http.Header {
+func (l *laneSender) headerOf(item *messages.SendItem) http.Header {
 	header := l.request.Header()
 	if item.Parent != "" {
 		header = header.Clone()

@@ -48,7 +48,7 @@ func (s *Service) Send(ctx context.Context, request *connect.Request[messages.Se
 	// One socket that cannot be looked up must not use all the time of the others.
 	for _, indexes := range lanesOf(items, s.laneNames(bounded, items, limit/2)) {
 		group.Go(func() error {
-			l := &lane{Service: s, request: request, results: results, checkLimit: limit / 4}
+			l := &laneSender{Service: s, request: request, results: results, checkLimit: limit / 4}
 			l.send(ctx, bounded, indexes)
 			return nil
 		})

@@ -11,14 +11,14 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Lane holds consecutive items that fit one command. The zero value is empty.
-type Lane struct {
+// LanePart holds consecutive items of a lane that fit one command. The zero value is empty.
+type LanePart struct {
 	items []*Item
 	size  int
 }
 
-// Fits reports whether an item can be added. Any item fits an empty lane.
-func (l *Lane) Fits(item *Item) bool {
+// Fits reports whether an item can be added. Any item fits an empty part.
+func (l *LanePart) Fits(item *Item) bool {
 	if len(l.items) == 0 {
 		return true
 	}
@@ -28,7 +28,7 @@ func (l *Lane) Fits(item *Item) bool {
 }
 
 // Add appends an item that fits.
-func (l *Lane) Add(item *Item) {
+func (l *LanePart) Add(item *Item) {
 	l.items, l.size = append(l.items, item), l.size+len(item.parcel.GetCommand())
 }
 
@@ -41,11 +41,11 @@ type Outcome struct {
 	Err       error
 }
 
-// ProposeLane proposes a lane as one command, and returns the outcomes of its first items. The other
+// ProposeLane proposes part of a lane as one command, and returns the outcomes of its first items. The other
 // items are certainly not stored. The caller must skip them or send them with SubmitItem, in order.
 //
 // If the partition does not respond, every item gets that error, because any of them may be stored.
-func (t *Service) ProposeLane(ctx context.Context, l *Lane) []Outcome {
+func (t *Service) ProposeLane(ctx context.Context, l *LanePart) []Outcome {
 	if len(l.items) < 2 {
 		return nil
 	}

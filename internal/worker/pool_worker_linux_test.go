@@ -14,7 +14,7 @@ import (
 
 // lane is a lane under test, and its events.
 type lane struct {
-	*Lane
+	*PoolWorker
 	t      testing.TB
 	events chan Event
 }
@@ -40,7 +40,7 @@ func lanes(t testing.TB, n, calls int, code string) []lane {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[i].Lane = joined
+		all[i].PoolWorker = joined
 	}
 	for _, l := range all {
 		next[Ready](l)
