@@ -41,7 +41,7 @@ func (s *seat) completeWithBlobs(self *actor.PID, a attempt, c *messages.Complet
 	one.who, one.claimedBy = one, s.ledger.claimOf(a)
 	c.Session, c.Slot, c.Call, c.Attempt = s.session, one.self.Id, one.call[:], a.number
 	one.unordered, one.chain = s.job.kind == messages.SlotKind_SLOT_WIDE, s.chain
-	c.Jitter = uint32(s.chance(1000))
+	c.Jitter, c.Restarts = uint32(s.chance(1000)), s.ledger.restartsOf(a)
 	if len(s.streams) > 0 {
 		one.items = s.streams[a]
 		delete(s.streams, a)

@@ -29,6 +29,9 @@ func (e *executor) lost(c actor.Context, m *gone) {
 	case m.cause == crashed && e.queue.runs():
 		e.crashed(c, &messages.Failure{Type: "crash", Message: "the worker died: " + message}, m.exit)
 	default:
+		if why := whyRestarted(m); why != "" && e.queue.runs() && e.level() >= messages.LevelRestartNotes {
+			e.ledger.addRestart(e.queue.first().attempt, why)
+		}
 		e.unfeed(c, m.exit)
 	}
 	e.worker.report(c, &slotStatus{message: message})

@@ -31,6 +31,7 @@ type ledger struct {
 	lifetimes map[attempt]lifetime   // of held attempts that use blobs
 	claims    map[attempt]*turnClaim // of held turns that the slot has claimed
 	lanes     map[attempt]*laneRef   // of a wide slot's known attempts
+	restarts  map[attempt][]string   // of held attempts that have started again
 }
 
 type lifetime struct {
@@ -42,7 +43,8 @@ type lifetime struct {
 }
 
 func newLedger() *ledger {
-	return &ledger{known: map[attempt]bool{}, lifetimes: map[attempt]lifetime{}, claims: map[attempt]*turnClaim{}, lanes: map[attempt]*laneRef{}}
+	return &ledger{known: map[attempt]bool{}, lifetimes: map[attempt]lifetime{}, claims: map[attempt]*turnClaim{}, lanes: map[attempt]*laneRef{},
+		restarts: map[attempt][]string{}}
 }
 
 // lifetime returns a context that ends when an attempt is no longer held. Every attempt leaves the
@@ -139,6 +141,7 @@ func (l *ledger) end(a attempt) {
 	case held:
 		l.held--
 		delete(l.claims, a)
+		delete(l.restarts, a)
 		if t, ok := l.lifetimes[a]; ok {
 			t.release()
 			delete(l.lifetimes, a)
@@ -179,6 +182,7 @@ func (l *ledger) forget() {
 	clear(l.lifetimes)
 	clear(l.claims)
 	clear(l.lanes)
+	clear(l.restarts)
 }
 
 func (l *ledger) size() int {

@@ -199,6 +199,9 @@ func weight(c *messages.Complete) int {
 	for _, base := range f.GetBases() {
 		n += len(base)
 	}
+	for _, why := range c.Restarts {
+		n += len(why)
+	}
 	for _, r := range c.Routed {
 		n += len(r.Name) + len(r.Value)
 	}

@@ -105,10 +105,11 @@ type (
 		works      int // the latest that it was fed, which will not run
 	}
 	gone struct {
-		generation uint64
-		cause      cause
-		exit       Exited
-		overdue    *messages.Failure // of the running call, when the worker timed out
+		generation  uint64
+		cause       cause
+		exit        Exited
+		overdue     *messages.Failure // of the running call, when the worker timed out
+		interrupted bool              // a call had started, and its lease is still valid
 	}
 )
 
@@ -438,7 +439,7 @@ func (o *owner) fail(c actor.Context, e Exited) {
 	if o.cause == crashed {
 		o.system.CountCrash()
 	}
-	c.Send(o.slot, &gone{o.generation, o.cause, e, overdue})
+	c.Send(o.slot, &gone{o.generation, o.cause, e, overdue, o.begun && len(o.fed) > 0 && !passed(o.fence)})
 	panic(workerGone{o.cause, o.worked, e})
 }
 

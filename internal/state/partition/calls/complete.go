@@ -126,6 +126,7 @@ func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
 
 // outcome applies the outcome of an attempt whose worker survived.
 func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	noteRestarts(ctx, rec, c)
 	if tryOtherNode(ctx, k, rec, c) {
 		return
 	}
@@ -182,6 +183,19 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	}
 	if first {
 		CountForCanary(ctx, k, rec, c.Outcome != messages.Outcome_OK || rec.State == messages.CallState_FAILED)
+	}
+}
+
+// noteRestarts adds an attempt's restarts to the call's history. They all get the time of the last one,
+// if that is known. The caller writes the record.
+func noteRestarts(ctx *apply.Context, rec *call.Record, c *messages.Complete) {
+	if len(c.Restarts) == 0 || ctx.Partition.Level < messages.LevelRestartNotes {
+		return
+	}
+	took, _ := ran(c)
+	at := max(rec.Lastupdated, ctx.Now-took.Microseconds())
+	for _, why := range c.Restarts[:min(len(c.Restarts), messages.MaxEvents)] {
+		rec.Note(at, call.Restarted, why)
 	}
 }
 
@@ -412,6 +426,7 @@ func crash(ctx *apply.Context, l *slot.Slot, running int, c *messages.Complete) 
 func endCrashed(ctx *apply.Context, lease slot.Lease, c *messages.Complete) {
 	keepAborted(ctx, lease, c)
 	EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) {
+		noteRestarts(ctx, rec, c)
 		keepLog(ctx, rec, c.Log)
 		keepProgress(ctx, rec, nil)
 		keepArtifacts(ctx, rec, c.Artifacts)

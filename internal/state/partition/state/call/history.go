@@ -18,6 +18,7 @@ const (
 	Expired   = "expired"
 
 	Interrupted = "interrupted" // the attempt was asked to stop, because its commit was withdrawn
+	Restarted   = "restart"     // the attempt started again, because another call ended its process
 
 	// Of workflows:
 	Paused    = "paused"
