@@ -91,13 +91,15 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	if plant.On(plant.TooManySlots) {
 		cpus++
 	}
-	pinned := newPinnedPool(&unitPool{workers: config.Workers, offered: config.Resources}, config.Memory)
+	workers := &warningFilter{Workers: config.Workers}
+	pinned := newPinnedPool(&unitPool{workers: workers, offered: config.Resources}, config.Memory)
 	a := &Agent{
 		crew: crew{system: s, cpus: newNodeScheduler(s, cpus), proposer: config.Proposer, workers: pinned, code: config.Environments, pool: pool, name: config.Name, chance: config.Chance,
 			inProcess: config.InProcess, pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, config.Resolver, pool)},
 		config: config, gone: make(chan struct{}),
 	}
+	workers.warn = func(m *runnerWarned) { s.Tell(a.pid, m) }
 	a.cpus.scheduler.memory = config.Memory
 	a.outcomes.serverResolves, a.outcomes.blobs = s.Node.IsWorker(), config.Blobs
 	pid, err := s.Spawn(actors.AgentName, func() actor.Actor { return &agent{Agent: a} }, actor.WithSupervisor(s.RootStrategy))
@@ -227,6 +229,10 @@ func (a *agent) Receive(c actor.Context) {
 	case *packagesCompared:
 		m.environment.environment.Warnings = m.warnings
 		a.report(c)
+	case *runnerWarned:
+		if a.builds.addWarning(m) {
+			a.report(c)
+		}
 	case *progressed:
 		a.report(c)
 	case *orphan:

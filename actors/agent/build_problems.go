@@ -81,10 +81,16 @@ func (a *agent) buildProblems(now *Assignments) []*messages.BuildProblem {
 	var failures, warnings, notes []*messages.BuildProblem
 	for _, o := range slices.CompactFunc(processors, func(x, y *messages.Object) bool { return x.Id == y.Id }) {
 		e := a.builds.known[environmentOf(o)]
-		if e != nil && e.unforked != "" {
+		if e == nil {
+			continue
+		}
+		if e.unforked != "" {
 			notes = append(notes, &messages.BuildProblem{Processor: o.Id, Unforked: true, Message: e.unforked})
 		}
-		if e == nil || e.isExternal() {
+		for _, text := range e.runnerWarnings {
+			warnings = append(warnings, &messages.BuildProblem{Processor: o.Id, Message: text})
+		}
+		if e.isExternal() {
 			continue
 		}
 		if e.failed > 0 {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -49,5 +50,22 @@ func TestFailedTrialIsRetriedOnceItsCommitServes(t *testing.T) {
 		builds.set(func() { builds.fail = nil })
 		w.place("c2", map[messages.NodeID]int32{lead1: 1})
 		w.until("the commit runs", time.Minute, reports(w, "running", 1))
+	})
+}
+
+func TestRunnersWarningsAreReportedUntilTheCommitIsReplaced(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		w.place("c1", on(1))
+		w.partition.run("warn", 2)
+		w.until("the warnings are reported", time.Minute, func() bool { return len(lastReport(w).GetBuildProblems()) > 0 })
+		time.Sleep(time.Second) // in virtual time
+		problems := lastReport(w).BuildProblems
+		for i, p := range problems {
+			if p.Failed || p.Message != fmt.Sprint("shop.py:", i) || len(problems) != maxRunnerWarnings {
+				t.Fatalf("the report has %v", problems)
+			}
+		}
+		w.place("c2", on(1))
+		w.until("the warnings are withdrawn", time.Minute, func() bool { return len(lastReport(w).BuildProblems) == 0 })
 	})
 }

@@ -71,6 +71,8 @@ type environment struct {
 	progress    atomic.Pointer[string]
 	cancel      context.CancelFunc
 	notAgain    func() // disarms the next try; nil: none is due
+
+	runnerWarnings []string // from its workers, in the order of arrival
 }
 
 // job returns the job of the slots that would run the environment.

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/actorstest"
 	"github.com/elasticcode/flow/actors/leader"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -197,6 +198,10 @@ func (w *fakeWorker) loop(events func(...Event)) (reason string) {
 			frame := *w.workers.frame
 			frame.Call, frame.Attempt = work.Call, work.Attempt
 			events(frame)
+		case "warn":
+			for line := range 2*maxRunnerWarnings + 2 {
+				events(contract.Warning{Text: fmt.Sprint("shop.py:", line/2)})
+			}
 		case "replay":
 			changes, miss = replay(work)
 		case "crash":

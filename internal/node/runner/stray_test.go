@@ -35,3 +35,22 @@ func TestSharedOutputIsMasked(t *testing.T) {
 		t.Errorf("the output is %q", text)
 	}
 }
+
+func TestWarningReachesTheLogAndTheAgentWithoutSecrets(t *testing.T) {
+	w := newWorkers(func(_ context.Context, _ messages.Environment, events func(...worker.Event)) (process, error) {
+		events(worker.Warning{Text: "shop.py:7: postgres://joe:pw"})
+		return talker{}, nil
+	})
+	var log strings.Builder
+	w.logger = slog.New(slog.NewTextHandler(&log, nil))
+	w.Variables = func(context.Context, []string) (map[string]string, error) {
+		return map[string]string{"URL": "postgres://joe:pw"}, nil
+	}
+	var got []agent.Event
+	if _, err := w.Start(t.Context(), messages.Environment{}, func(some ...agent.Event) { got = some }); err != nil {
+		t.Fatal(err)
+	}
+	if want := (worker.Warning{Text: "shop.py:7: ***"}); len(got) != 1 || got[0] != want || !strings.Contains(log.String(), want.Text) {
+		t.Errorf("the agent received %v, and the log is %s", got, log.String())
+	}
+}

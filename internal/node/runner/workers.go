@@ -122,7 +122,6 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 			}
 			if warning, ok := e.(worker.Warning); ok {
 				w.logger.Warn("warning about a function's code", "module", module, "warning", warning.Text)
-				continue
 			}
 			if _, ok := e.(worker.Ready); ok && described == nil {
 				all = append(all, agent.Ready{})

@@ -11,7 +11,7 @@ import (
 // maxNamedNodes limits the nodes that one finding lists.
 const maxNamedNodes = 3
 
-// examineBuilds reports the nodes that cannot build a running processor, or that have other packages.
+// examineBuilds reports the nodes that cannot build a running processor, or have a warning about it.
 // Nodes with the same problem share a finding.
 func examineBuilds(problems []*messages.BuildProblem, processors []*messages.Object) (findings []Finding) {
 	for _, o := range processors {
