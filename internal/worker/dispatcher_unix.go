@@ -39,7 +39,9 @@ type dispatcher struct {
 	lastReady  time.Time // when the last process became ready
 	backlogged time.Time // since when all usable processes have had a backlog; zero if one has none
 	checks     *time.Timer
-	checking   bool // checks is running
+	checking   bool          // checks is running
+	measuredAt time.Time     // the start of the interval that the next check measures
+	excused    time.Duration // the total time in which no process was computing or blocked
 
 	// Tests change these timeouts.
 	stuckAfter, blockedAfter, moveAfter time.Duration
@@ -151,7 +153,7 @@ func (d *dispatcher) canGrow() bool {
 }
 
 func (d *dispatcher) checkLater() {
-	if d.checking = true; d.checks != nil {
+	if d.checking, d.measuredAt = true, time.Now(); d.checks != nil {
 		d.checks.Reset(checkInterval)
 		return
 	}
@@ -168,15 +170,17 @@ func (d *dispatcher) checkLater() {
 func (d *dispatcher) check() {
 	now := time.Now()
 	d.survey()
+	elapsed := now.Sub(d.measuredAt)
+	excused := elapsed
 	for _, p := range d.usable {
-		if p.pace.check(p.pending.length, p.largestPending(), p.cpuTime(now), now) {
-			p.recallPending()
-		}
+		excused = min(excused, p.checkPace(now, elapsed))
 		if p.isComputing() {
 			d.evict(p.homed.lastBefore(now.Add(-d.moveAfter)))
 		}
 	}
+	d.excused += excused
 	d.serve()
+	d.measuredAt = now
 	backlog, computing := len(d.usable) > 0, len(d.usable) > 0
 	for _, p := range d.usable {
 		backlog = backlog && (p.stalled || p.pending.length > 0)
@@ -191,11 +195,23 @@ func (d *dispatcher) check() {
 		d.grow(len(d.usable))
 	}
 	if computing && d.starting == 0 && (d.paused || !d.canGrow()) && now.Sub(d.lastReady) >= releaseAfter {
-		for v := d.waiting.first; v != nil && now.Sub(v.queuedAt) >= releaseAfter; v = d.waiting.first {
+		for v := d.waiting.first; v != nil && now.Sub(v.queuedAt)-(d.excused-v.excusedBefore) >= releaseAfter; v = d.waiting.first {
 			v.dequeue()
 			v.done(v.released())
 		}
 	}
+}
+
+// checkPace recalls the pending calls if they would wait too long. It returns the process's excusedTime.
+func (p *loop) checkPace(now time.Time, elapsed time.Duration) (excused time.Duration) {
+	cpu := p.probe.cpuTime()
+	excused = excusedTime(p.probe, elapsed, cpu-p.cpu, p.isComputing() || p.pace.isPaused())
+	p.cpu = cpu
+	p.pace.excuse(excused)
+	if p.pace.check(p.pending.length, p.largestPending(), cpu, now) {
+		p.recallPending()
+	}
+	return excused
 }
 
 // largestPending returns the size of the largest call that has not started.
@@ -211,17 +227,6 @@ func (p *loop) hasWindow() bool { return p.takes() && !p.stalled && p.pending.le
 // isComputing reports whether the process starts no calls, or starts them slowly.
 func (p *loop) isComputing() bool {
 	return p.stalled || p.pace.isSlow() && p.pending.length > 0
-}
-
-// cpuTime returns a clock that advances while the process computes. If its CPU time is not
-// available, that is the wall clock.
-func (p *loop) cpuTime(now time.Time) time.Duration {
-	if p.apart == nil && !p.contained { // otherwise the ID may be that of a wrapper
-		if cpu, ok := cpuTimeOf(p.PID()); ok {
-			return cpu
-		}
-	}
-	return time.Duration(now.UnixNano())
 }
 
 // isWorn reports whether the process has received as many calls as it may.

@@ -83,10 +83,21 @@ func (p *InProcess) admitSome() (again, holding bool) {
 	if i := p.nextWaiting(); i >= 0 {
 		next = p.waiting[i]
 	}
-	if p.holding = hogged || p.isReserved(next, now); p.holding {
+	computing, reserved := p.noteHogged(hogged), p.isReserved(next, now)
+	if p.holding = hogged || reserved; computing || reserved {
 		p.releaseWaiting(now)
 	}
 	return next != nil || p.holding, p.holding
+}
+
+// noteHogged records whether goroutines wait for a CPU, and reports whether the process has computed for
+// releaseAfter since they began to. Otherwise, the cause may be another process on the machine.
+func (p *InProcess) noteHogged(hogged bool) (computing bool) {
+	if hogged && !p.hogged {
+		p.hoggedAt = p.cpuTime()
+	}
+	p.hogged = hogged
+	return hogged && p.cpuTime()-p.hoggedAt >= releaseAfter
 }
 
 // active returns the number of running calls that are not stuck, and not waiting for other calls.

@@ -53,6 +53,7 @@ type InProcess struct {
 	wake                chan struct{} // wakes admit
 	background          sync.WaitGroup
 	schedulerDelay      func() time.Duration // tests replace it
+	cpuTime             func() time.Duration // likewise
 
 	mu        sync.Mutex           // guards the remaining fields, and the workers
 	env       messages.Environment // of the first worker
@@ -63,7 +64,9 @@ type InProcess struct {
 	stuck     int // of runs
 	lending   int // of runs, without the stuck ones
 	alone     *InProcessWorker
-	holding   bool // admit keeps calls from starting
+	holding   bool          // admit keeps calls from starting
+	hogged    bool          // the last measurement of schedulerDelay was too high
+	hoggedAt  time.Duration // the CPU time at which that began
 	completed int64
 	stopping  bool
 	closed    bool
@@ -73,7 +76,7 @@ type InProcess struct {
 // NewInProcess returns an InProcess. Its runner starts with the first worker.
 func NewInProcess(config InProcessConfig) *InProcess {
 	p := &InProcess{config: config, requests: newMemoryPipe(0), responses: newMemoryPipe(maxUnreadResponses), returned: make(chan struct{}),
-		wake: make(chan struct{}, 1), schedulerDelay: schedulerDelay, runs: map[messages.CallID]*InProcessWorker{}}
+		wake: make(chan struct{}, 1), schedulerDelay: schedulerDelay, cpuTime: ownCPUTime, runs: map[messages.CallID]*InProcessWorker{}}
 	p.courier.mu = &p.mu
 	p.pipe = NewPipe(p.requests)
 	p.pipe.together, p.pipe.pooled, p.pipe.deadlines = true, true, true
@@ -222,9 +225,13 @@ func (p *InProcess) Shared(processor string) []SharedProcess {
 func ownUsage() (memory int64, cpu time.Duration) {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(samples)
+	return int64(samples[0].Value.Uint64() - samples[1].Value.Uint64()), ownCPUTime()
+}
+
+func ownCPUTime() time.Duration {
 	var usage syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for invalid arguments
-	return int64(samples[0].Value.Uint64() - samples[1].Value.Uint64()), time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // AnnounceShutdown ends the attempts of stuck calls as soon as no others are running.

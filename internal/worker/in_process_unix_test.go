@@ -21,8 +21,9 @@ import (
 // admission is an InProcess whose runner begins each call, and completes it on request.
 type admission struct {
 	*InProcess
-	t     *testing.T
-	delay atomic.Int64
+	t       *testing.T
+	delay   atomic.Int64
+	starved atomic.Bool // the process gets a hundredth of a CPU
 
 	mu                sync.Mutex
 	responses         io.Writer
@@ -34,6 +35,13 @@ func inAdmission(t *testing.T, test func(*testing.T, *admission)) {
 		a := &admission{t: t}
 		a.InProcess = NewInProcess(InProcessConfig{Run: a.serve, Concurrency: 1000, Fail: func(err error) { t.Error(err) }})
 		a.schedulerDelay = func() time.Duration { return time.Duration(a.delay.Load()) }
+		start := time.Now()
+		a.cpuTime = func() time.Duration {
+			if a.starved.Load() {
+				return time.Since(start) / 100
+			}
+			return time.Since(start)
+		}
 		defer a.Close()
 		test(t, a)
 	})
@@ -129,5 +137,18 @@ func TestCallThatWasLostTwiceRunsAloneInProcess(t *testing.T) {
 		a.complete("suspect")
 		a.send("last", 0)
 		a.after(2*checkInterval, 4, 1)
+	})
+}
+
+func TestCallsStayInProcessWhileTheProcessWaitsForACPU(t *testing.T) {
+	inAdmission(t, func(_ *testing.T, a *admission) {
+		cpus := runtime.GOMAXPROCS(0)
+		a.starved.Store(true)
+		a.delay.Store(int64(time.Second))
+		for i := range cpus + 1 {
+			a.send(fmt.Sprint(i), 0)
+		}
+		a.after(90*releaseAfter, cpus, 0)
+		a.after(20*releaseAfter, cpus, 1)
 	})
 }

@@ -63,11 +63,13 @@ type loop struct {
 
 	// Only a dispatcher uses the remaining fields.
 	pace      pace
-	stalled   bool        // it has not reached its recalled calls yet
-	homed     workerQueue // the workers that wait for this process
-	group     *crashGroup // if set, it takes only that group's calls
-	overdue   int         // the cancelled calls that have outlasted their grace period
-	responses int         // to overdue frames
+	probe     cpuProbe      // nil until the process is ready
+	cpu       time.Duration // its CPU time at the last check
+	stalled   bool          // it has not reached its recalled calls yet
+	homed     workerQueue   // the workers that wait for this process
+	group     *crashGroup   // if set, it takes only that group's calls
+	overdue   int           // the cancelled calls that have outlasted their grace period
+	responses int           // to overdue frames
 }
 
 // running identifies a call in a loop.
@@ -286,6 +288,7 @@ func (p *loop) handleEvents(some []Event) {
 	for _, e := range some {
 		switch e := e.(type) {
 		case Ready:
+			p.probe = p.newProbe()
 			if p.ready = true; o.launcher.config.External != nil || o.pooled != nil {
 				o.manifest = e.Manifest
 			}

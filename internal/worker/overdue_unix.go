@@ -29,22 +29,38 @@ func (d *dispatcher) markOverdue(v *PoolWorker) {
 	p.overdue++
 	p.recallPending()
 	p.killIfStuck()
-	killUnless := func(after time.Duration, spared func() bool) {
-		time.AfterFunc(after, func() {
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			if v.on == p && !spared() {
-				p.killFor(v)
-			}
-		})
-	}
-	killUnless(d.stuckAfter, func() bool { return false })
+	p.ifStillRunning(v, d.stuckAfter, func() { p.killFor(v) })
 	if p.language != messages.Go { // it has no event loop that a call could block
-		responses := p.responses
 		p.pipe.frame(seqFrame(frameOverdue, v.seq))
-		killUnless(d.blockedAfter, func() bool { return p.responses > responses })
+		d.awaitResponse(v, p.responses, p.probe.cpuTime())
 	}
 	d.serve()
+}
+
+// awaitResponse kills the process of an overdue call if its event loop is blocked. The arguments are the
+// process's counters from before the overdue frame.
+func (d *dispatcher) awaitResponse(v *PoolWorker, responses int, cpu time.Duration) {
+	p := v.on
+	p.ifStillRunning(v, d.blockedAfter, func() {
+		switch {
+		case p.responses > responses:
+		case isStarved(p.probe, cpu, d.blockedAfter):
+			d.awaitResponse(v, responses, cpu)
+		default:
+			p.killFor(v)
+		}
+	})
+}
+
+// ifStillRunning calls f with the pool's lock after a delay, unless a worker's call has left the process.
+func (p *loop) ifStillRunning(v *PoolWorker, delay time.Duration, f func()) {
+	time.AfterFunc(delay, func() {
+		p.of.mu.Lock()
+		defer p.of.mu.Unlock()
+		if v.on == p {
+			f()
+		}
+	})
 }
 
 // killIfStuck kills a process that has only overdue calls.

@@ -7,8 +7,8 @@ import "time"
 const (
 	// paceInterval is the CPU time over which a process's starts are counted.
 	paceInterval = 10 * time.Millisecond
-	// maxPause is how long a process may start no call without using a CPU, as when a call blocks its
-	// event loop.
+	// maxPause is how long a process may start no call without needing a CPU, as when a call blocks
+	// its event loop.
 	maxPause = 100 * time.Millisecond
 	// A process must read a call before it can start it. These generous allowances for each byte extend
 	// paceInterval and maxPause, or a large call would be recalled each time.
@@ -59,3 +59,9 @@ func (p *pace) caughtUp(started bool) {
 }
 
 func (p *pace) isSlow() bool { return p.window < slowWindow }
+
+// isPaused reports whether calls have been pending since the last check, and none has started.
+func (p *pace) isPaused() bool { return p.measuring && p.starts == p.seen }
+
+// excuse extends the current pause's limit.
+func (p *pace) excuse(d time.Duration) { p.lastStart = p.lastStart.Add(d) }

@@ -133,7 +133,7 @@ func (p *testPool) join() lane {
 	return l
 }
 
-// begin sends a call until it has started. On a busy machine, any process can seem to be computing.
+// begin sends a call until it has started. A process that is computing releases it.
 func (l lane) begin(w Work) {
 	l.t.Helper()
 	for deadline := time.Now().Add(limit); time.Now().Before(deadline); {

@@ -30,7 +30,8 @@ type PoolWorker struct {
 
 	in             *workerQueue
 	previous, next *PoolWorker
-	queuedAt       time.Time // of the first call; set only with a dispatcher
+	queuedAt       time.Time     // of the first call; set only with a dispatcher
+	excusedBefore  time.Duration // the dispatcher's excused time at that point
 }
 
 // isWaiting reports whether the worker's first call waits for a loop.
@@ -68,8 +69,8 @@ func (v *PoolWorker) advance() {
 			v.own.Kill()
 		}
 	case end == 0 && len(v.queue) > 0:
-		if v.loops.pooled != nil {
-			v.queuedAt = time.Now()
+		if d := v.loops.pooled; d != nil {
+			v.queuedAt, v.excusedBefore = time.Now(), d.excused
 		}
 		v.loops.queueOf(v).pushBack(v)
 	}

@@ -127,5 +127,5 @@ func endDescendants(pid int, none <-chan struct{}) {
 	}
 }
 
-// cpuTimeOf reports that a process's CPU time is not available cheaply.
-func cpuTimeOf(int) (cpu time.Duration, ok bool) { return 0, false }
+// newProbe returns a wallProbe, because a process's CPU time is not available cheaply.
+func (*Process) newProbe() cpuProbe { return wallProbe{} }

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // Field indexes in /proc/PID/stat, counted from the process state (proc(5)): CPU ticks of the
@@ -50,14 +48,6 @@ func (p *Process) Used() (memory int64, cpu time.Duration) {
 		}
 	}
 	return memory, cpu
-}
-
-// cpuTimeOf returns the exact CPU time of a process's threads, with one system call.
-func cpuTimeOf(pid int) (cpu time.Duration, ok bool) {
-	const scheduled = 2 // selects the clock that clock_getcpuclockid(3) returns
-	var t unix.Timespec
-	err := unix.ClockGettime(int32(^pid<<3|scheduled), &t)
-	return time.Duration(t.Nano()), err == nil
 }
 
 func threadsOf(pid int) (threads int) {
