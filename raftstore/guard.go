@@ -37,8 +37,8 @@ type guard struct {
 	write  func(logs []*raft.Log) // told what is written to the log now, and nil behind it; nil: nobody cares
 	news   func()                 // told that the log has grown; nil: nobody cares
 
-	applied func() uint64 // returns the last applied index; nil until the replica runs
-	damaged func(error)   // receives damage before that index; must not block
+	applied func() uint64       // returns the last applied index; nil until the replica runs
+	damaged func(uint64, error) // receives damage before that index; must not block
 
 	appends, sets writes                     // to the log, and to the stable store
 	truncation    atomic.Pointer[truncation] // of the snapshot that is being taken; can be nil

@@ -39,7 +39,7 @@ func (g *guard) readApplied(index uint64, l *raft.Log) error {
 	return g.do("read log", func() error {
 		err := catchDamage(func() error {
 			err := g.readStored(index, l)
-			if errors.Is(err, raft.ErrLogNotFound) && index > g.snapshot.Load() {
+			if errors.Is(err, raft.ErrLogNotFound) && index > g.snapshot.Load() && index <= g.end.last.Load() {
 				return fmt.Errorf("the entry is missing: %w", ErrCorrupt)
 			}
 			return err
@@ -47,14 +47,16 @@ func (g *guard) readApplied(index uint64, l *raft.Log) error {
 		if !errors.Is(err, ErrCorrupt) {
 			return err
 		}
-		g.damaged(fmt.Errorf("cannot read log entry %d: %w", index, err))
+		g.damaged(index, fmt.Errorf("cannot read log entry %d: %w", index, err))
 		return raft.ErrLogNotFound
 	})
 }
 
 // noteDamage handles a damaged entry that the state contains. It does not block.
-func (g *Group) noteDamage(err error) {
-	wake.Up(g.damaged)
+func (g *Group) noteDamage(index uint64, err error) {
+	if index >= g.guard.snapshot.Load() {
+		wake.Up(g.damaged)
+	}
 	if suspect := g.store.parts.Suspect; suspect != nil {
 		suspect(g.dir, fmt.Errorf("%s: %w", g.dir, err))
 	}

@@ -88,3 +88,19 @@ func TestDamagedLastEntryStopsTheReplicaThatReadsIt(t *testing.T) {
 		}
 	})
 }
+
+func TestTruncatingAnOpenBoltFileStopsTheReplicaWithoutHanging(t *testing.T) {
+	for _, name := range []string{"log.db", "stable.db"} {
+		for _, size := range []int64{0, 100, 2 * int64(os.Getpagesize())} {
+			a, _ := withColdEntry(t, kinds[0])
+			succeed(t, os.Truncate(a.path(name), size))
+			go func() {
+				a.group.Entries(0, a.group.Applied(), func(raftstore.Entry) error { return nil })
+				a.group.LogBounds()
+				a.group.SetLastPurge(1)
+			}()
+			eventually(t, "the replica fails", func() bool { return errors.Is(a.group.Err(), raftstore.ErrCorrupt) })
+			succeed(t, a.store.Close(patience(t)))
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -26,7 +27,7 @@ func (Logs) Kind() string { return "bolt" }
 func (Logs) Open(_ messages.GroupID, dir string, create bool) (raftstore.LogStore, raftstore.StableStore, error) {
 	log := &store{path: filepath.Join(dir, "log.db")}
 	var err error
-	if log.BoltStore, err = open(log.path, create); err != nil {
+	if log.database, err = open(log.path, create); err != nil {
 		return nil, nil, err
 	}
 	stable, err := OpenStable(dir, create)
@@ -40,7 +41,7 @@ func (Logs) Open(_ messages.GroupID, dir string, create bool) (raftstore.LogStor
 func OpenStable(dir string, create bool) (raftstore.StableStore, error) {
 	s := new(stableStore)
 	var err error
-	s.BoltStore, err = openVisiting(filepath.Join(dir, "stable.db"), create, func(key []byte) { s.keys = append(s.keys, key) })
+	s.database, err = openVisiting(filepath.Join(dir, "stable.db"), create, func(key []byte) { s.keys = append(s.keys, key) })
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func OpenStable(dir string, create bool) (raftstore.StableStore, error) {
 }
 
 type stableStore struct {
-	*raftboltdb.BoltStore
+	*database
 	keys [][]byte
 }
 
@@ -58,12 +59,12 @@ func (s *stableStore) KeysAtOpen() [][]byte { return s.keys }
 // lockWait is how long to wait for another process to let go of the file.
 const lockWait = time.Second
 
-func open(path string, create bool) (*raftboltdb.BoltStore, error) {
+func open(path string, create bool) (*database, error) {
 	return openVisiting(path, create, func([]byte) {})
 }
 
 // openVisiting opens a file, and passes the key of each stored value to visit.
-func openVisiting(path string, create bool, visit func(key []byte)) (s *raftboltdb.BoltStore, err error) {
+func openVisiting(path string, create bool, visit func(key []byte)) (s *database, err error) {
 	each := func(key []byte, isBucket bool) error {
 		if !isBucket {
 			visit(key)
@@ -85,7 +86,12 @@ func openVisiting(path string, create bool, visit func(key []byte)) (s *raftbolt
 	// The list of free pages is rebuilt when the file is opened: writing it with
 	// each transaction costs more than the transaction.
 	options := &bbolt.Options{Timeout: lockWait, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
-	s, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: noSync, MsgpackUseNewTimeFormat: true})
+	s = new(database)
+	options.OpenFile = func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		s.file, err = os.OpenFile(name, flag, mode)
+		return s.file, err
+	}
+	s.BoltStore, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: noSync, MsgpackUseNewTimeFormat: true})
 	if err == nil {
 		return s, nil
 	}

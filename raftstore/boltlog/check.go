@@ -88,10 +88,7 @@ func (c *checker) meta() (root uint64, err error) {
 	for i := range 2 {
 		b := make([]byte, metaLength)
 		if _, err := c.file.ReadAt(b, int64(i*c.size+pageHeader)); err != nil {
-			if errors.Is(err, io.EOF) {
-				continue
-			}
-			return 0, err
+			return 0, shorter(err, uint64(i))
 		}
 		sum := fnv.New64a()
 		sum.Write(b[:metaLength-8])

@@ -24,11 +24,6 @@ func Classify(err error) error {
 	return fmt.Errorf("%w: %w", err, raftstore.ErrCorrupt)
 }
 
-// GetLog reads an entry. It returns raftstore.ErrCorrupt if the entry cannot be decoded.
-func (s *store) GetLog(index uint64, l *raft.Log) error {
-	return Classify(s.BoltStore.GetLog(index, l))
-}
-
 // Prepare checks a file of the replica in dir before bbolt opens it. If one of the two meta pages is
 // invalid, bbolt silently uses the other, which may be the older one. A meta page fits into one sector,
 // so a power loss does not tear it, and Prepare puts the replica in doubt.

@@ -6,12 +6,11 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 // store is a log that can be rewritten, because bbolt leaves deleted data in its free pages.
 type store struct {
-	*raftboltdb.BoltStore
+	*database
 	path string
 }
 
@@ -44,12 +43,12 @@ func (s *store) RewriteFrom(first uint64) error {
 	if err != nil {
 		return errors.Join(err, fresh.Close(), os.Remove(next))
 	}
-	old := s.BoltStore
-	s.BoltStore = fresh
+	old := s.database
+	s.database = fresh
 	return errors.Join(old.Close(), syncDir(filepath.Dir(s.path)))
 }
 
-func (s *store) copyTo(to *raftboltdb.BoltStore, first uint64) error {
+func (s *store) copyTo(to *database, first uint64) error {
 	last, err := s.LastIndex()
 	if err != nil {
 		return err

@@ -20,13 +20,19 @@ func (s *Scrubber) heal(ctx context.Context) (path string, err error) {
 	}
 	// All files are read first, because a log must not be truncated if the state is damaged too.
 	var damaged []raftstore.File
+	unread := false
 	for _, f := range files {
 		switch err := f.Verify(pace); {
 		case errors.Is(err, raftstore.ErrHealable) && f.Heal != nil && !plant.On(plant.OldDamageStops):
 			damaged = append(damaged, f)
-		case err != nil:
+		case errors.Is(err, raftstore.ErrCorrupt):
 			return f.Path, err
+		case err != nil:
+			unread = true
 		}
+	}
+	if unread {
+		return s.findDamage(ctx, "")
 	}
 	for _, f := range slices.Backward(damaged) { // the small files come last, and need no quorum
 		failed := f.Heal(ctx)
