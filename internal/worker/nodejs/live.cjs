@@ -6,6 +6,7 @@
 const fs = require('node:fs');
 const { performance } = require('node:perf_hooks');
 
+const { writeSync } = fs; // the runner wraps it
 const LIVE = 5;
 const HEAD = 6 * 8;
 const FIRST = 32 << 10;
@@ -29,7 +30,7 @@ class Live {
       this.numbers.writeUInt32LE(numbers[i] % 2 ** 32, 8 * i);
       this.numbers.writeUInt32LE(Math.floor(numbers[i] / 2 ** 32), 8 * i + 4);
     }
-    fs.writeSync(LIVE, this.numbers, 0, 8 * numbers.length, at);
+    writeSync(LIVE, this.numbers, 0, 8 * numbers.length, at);
   }
 
   /**
@@ -42,7 +43,7 @@ class Live {
     const { words } = this;
     words[0] = seq + 1;
     words[1] = (seq + 1) / 2 ** 32;
-    fs.writeSync(LIVE, words, 0, 8, COME);
+    writeSync(LIVE, words, 0, 8, COME);
     const now = performance.now();
     if (now - this.readAt >= FRESH) {
       fs.readSync(LIVE, words, 0, 8, TAKEN_BACK);
@@ -64,7 +65,7 @@ class Live {
   progress(seq, report) {
     const area = HEAD + this.size + FIRST;
     this.put(area + PROGRESS - 8, ++this.reports);
-    fs.writeSync(LIVE, report, 0, report.length, area + 3 * 8);
+    writeSync(LIVE, report, 0, report.length, area + 3 * 8);
     this.put(area + 8, seq + 1, report.length);
     this.put(area, this.reports);
   }
@@ -73,12 +74,12 @@ class Live {
   add(seq, printed, data) {
     const end = printed + data.length;
     this.put(CALL, seq + 1, printed, end);
-    if (printed < FIRST) fs.writeSync(LIVE, data, 0, Math.min(data.length, FIRST - printed), HEAD + this.size + printed);
+    if (printed < FIRST) writeSync(LIVE, data, 0, Math.min(data.length, FIRST - printed), HEAD + this.size + printed);
     const tail = data.subarray(Math.max(0, data.length - this.size));
     const at = (end - tail.length) % this.size;
     const first = Math.min(tail.length, this.size - at);
-    fs.writeSync(LIVE, tail, 0, first, HEAD + at);
-    if (first < tail.length) fs.writeSync(LIVE, tail, first, tail.length - first, HEAD);
+    writeSync(LIVE, tail, 0, first, HEAD + at);
+    if (first < tail.length) writeSync(LIVE, tail, first, tail.length - first, HEAD);
     this.put(PRINTED, end);
   }
 }
