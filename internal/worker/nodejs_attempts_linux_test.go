@@ -91,3 +91,16 @@ func TestSharedNodeJSStopsOnlyTheSubprocessThatACallAwaits(t *testing.T) {
 	}
 	expectEnd(p.start("wasSignalled", neighbour), "OK false")
 }
+
+func TestSharedNodeJSSendsLongOutputWithoutACallWhole(t *testing.T) {
+	p := newNodePool(t, `gate("later").then(() => process.stdout.write("x".repeat(3 << 20)))`)
+	p.call("open", `"later"`)
+	p.call("open", `"later"`) // its response follows the output
+	size := 0
+	for len(p.output) > 0 {
+		size += len(<-p.output)
+	}
+	if size != 3<<20 {
+		t.Errorf("the node got %d bytes, want 3 MiB", size)
+	}
+}

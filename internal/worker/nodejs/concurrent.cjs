@@ -204,7 +204,7 @@ class ConcurrentScheduler {
 
   /** @param {number} fd @param {Buffer} data */
   printOutside(fd, data) {
-    if (this.socket) pipe.writeOutput(data.subarray(0, MAX_UNSENT));
+    if (this.socket) for (let at = 0; at < data.length; at += MAX_UNSENT) pipe.writeOutput(data.subarray(at, at + MAX_UNSENT));
     else pipe.writeAll(fd, data); // the node reports it if the import fails
   }
 
