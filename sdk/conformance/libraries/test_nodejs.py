@@ -132,7 +132,7 @@ class Shared(Separate):
         until(lambda: all(f"libraries.js:{line}: thisCall() is used in a callback" in self.node_log() for line in wrong))
 
     def test_the_manual_shows_the_tested_hook(self):
-        (hook,) = re.findall(r"aroundCall\(.*\n  Sentry\.captureException.*\n.*\n", (ROOT / "docs/reference" / "languages.md").read_text("utf-8"))
+        (hook,) = re.findall(r"aroundCall\(.*\n  Sentry\.captureException.*\n.*\n", (ROOT / "docs/reference/languages.md").read_text("utf-8"))
         self.assertIn(hook, (APP / "telemetry.js").read_text())
 
 
