@@ -137,6 +137,8 @@ func (s setting) check() error {
 		return errors.New("the form CHOICE and choices must be used together")
 	case len(s.Decorators) > 0 && (pythonTypes[s.Form] == "" || !strings.HasPrefix(s.path, "socket.")):
 		return fmt.Errorf("decorators cannot set a processor's field, or a field of the form %s", s.Form)
+	case len(s.Decorators) > 0 && modelledLocally[s.Name] == "":
+		return errors.New("a decorator's setting needs an entry in tools/genproto/settings_local.go")
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ var decorators = []string{"TASK", "DURABLE", "ACTOR"}
 
 // pythonTable returns the keyword arguments of the decorators, for type checkers and for run time.
 func (t settingTables) pythonTable() []byte {
-	var types, names, forms bytes.Buffer
+	var types, names, forms, local bytes.Buffer
 	for _, decorator := range decorators {
 		fmt.Fprintf(&types, "\n    class %sSettings(TypedDict, total=False):\n", goName(strings.ToLower(decorator)))
 		fmt.Fprintf(&names, "%s = {\n", decorator)
@@ -73,6 +73,7 @@ func (t settingTables) pythonTable() []byte {
 	for _, s := range byTopic(t.socket) {
 		if len(s.Decorators) > 0 {
 			fmt.Fprintf(&forms, "    %q: %q,\n", s.Name, s.Form)
+			fmt.Fprintf(&local, "    %q: %q,\n", s.Name, modelledLocally[s.Name])
 		}
 	}
 	return fmt.Appendf(nil, `# %s
@@ -92,7 +93,11 @@ if TYPE_CHECKING:
 # The form of each setting's value.
 FORMS = {
 %s}
-`, generatedFromModel, &types, &names, &forms)
+
+# When testing.local models each setting.
+LOCAL = {
+%s}
+`, generatedFromModel, &types, &names, &forms, &local)
 }
 
 // consoleForms has the forms that the console does not edit as one line of text.

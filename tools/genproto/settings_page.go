@@ -74,6 +74,9 @@ func (s setting) facts() []string {
 	if len(s.Aliases) > 0 {
 		facts = append(facts, "Aliases: "+quoted(s.Aliases))
 	}
+	if len(s.Decorators) > 0 {
+		facts = append(facts, "Modelled by `testing.local`: "+string(modelledLocally[s.Name]))
+	}
 	var places []string
 	for _, decorator := range s.Decorators {
 		places = append(places, "`@"+strings.ToLower(decorator)+"`")

@@ -40,7 +40,7 @@ def bind_call(function: F, /) -> F:
         if isinstance(value, types.GeneratorType):
             return _resume_in(own, value)
         if isinstance(value, Coroutine):
-            return _await_in(own, value)
+            return await_in(own, value)
         return _iterate_in(own, value) if isinstance(value, types.AsyncGeneratorType) else value
 
     async def bound_async(*args: Any, **named: Any) -> Any:
@@ -69,7 +69,7 @@ def _awaitable(context: Context, code: Any) -> Generator[Any, Any, Any]:
     return (yield from _resume_in(context, code))
 
 
-async def _await_in(context: Context, code: Any) -> Any:
+async def await_in(context: Context, code: Any) -> Any:
     return await _awaitable(context, code)
 
 

@@ -38,7 +38,7 @@ def pytest_configure(config: Any) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Repeats the warnings about actors, because pytest hides the log of a test that passes."""
+    """Repeats Flow's warnings, because pytest hides the log of a test that passes."""
     if issued := getattr(sys.modules.get("elasticcode._durable._warnings"), "issued", ()):
         terminalreporter.section("Flow warnings", yellow=True)
         for message in issued:

@@ -172,3 +172,30 @@ FORMS = {
     "expire": "DURATION",
     "description": "PROSE",
 }
+
+# When testing.local models each setting.
+LOCAL = {
+    "retries": "in crash tests",
+    "retry_delay": "in crash tests",
+    "no_retry": "in crash tests",
+    "ordered": "in crash tests",
+    "time_limit": "in crash tests",
+    "rate_limit": "never",
+    "run_ahead": "always",
+    "alone": "never",
+    "per": "always",
+    "key_concurrency": "in crash tests",
+    "key_rate": "never",
+    "max_waiting": "never",
+    "busy": "never",
+    "debounce": "never",
+    "max_wait": "never",
+    "cache": "never",
+    "cron": "never",
+    "timezone": "never",
+    "interval": "never",
+    "missed": "never",
+    "overlap": "never",
+    "expire": "never",
+    "description": "always",
+}

@@ -30,6 +30,7 @@ from typing import Any, Callable
 
 from ._results._events import name_of, outgoing
 from ._testing import _answers, _attempts, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
+from ._testing._event_loop import shared_loop
 from ._testing._failures import Stalled
 from ._testing._local_calls import Scheduler, kind_of
 from ._testing._node import Node, node
@@ -64,6 +65,8 @@ class Local(_client.Here):
     def advance(self, time: float | str | timedelta) -> None:
         """Moves the virtual clock forward, and runs the reminders, delayed calls and timers that become due."""
         self._scheduler.advance(1000 * milliseconds(time, "the time"))
+        self._scheduler.differences.note_advance(self._schedules.active())
+        self._scheduler.differences.report()
 
     def state(self, actor: Actor[Any]) -> dict[str, Any] | None:
         """Returns an actor's committed state, or `None` if it has none."""
@@ -94,7 +97,11 @@ class Local(_client.Here):
         """Answers the requests of a `Result`."""
         scheduler = self._scheduler
         if method in _schedules.METHODS:
-            return self._schedules.ask(method, request)
+            response = self._schedules.ask(method, request)
+            if method == "Objects/SetSchedule":
+                scheduler.differences.note_schedule(request)
+                scheduler.differences.report()
+            return response
         if method == "Access/CreateScopedToken":
             return _subjects.create_token(request, self.functions)
         if method == "Actors/Watch":
@@ -156,6 +163,7 @@ class Local(_client.Here):
         if "workflow" in request:
             _workflows.checked(Document(request["workflow"], request.get("data")), self.functions)
         call = self._scheduler.submit(_subjects.with_subject(request, self.functions))
+        self._scheduler.differences.report()
         if call.refusal:
             raise Refused(call.refusal)
         return call
@@ -188,12 +196,14 @@ def _info(call: LocalCall) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def local(functions: Functions | Iterable[Functions], events: Mapping[Any, Any] | None = None) -> Iterator[Local]:
+def local(functions: Functions | Iterable[Functions], events: Mapping[Any, Any] | None = None, *, hooks: bool = False) -> Iterator[Local]:
     """Returns a context manager in which calls and workflows run in this process.
 
     `functions` is a module, a function, an actor's class, a dict from socket names to functions, or a list of these. If
     a name is defined twice, the dict entry wins, so you can replace a function with a fake. A dict value can also be a
     `Tree`, which then acts as a saved workflow. `events` maps events, or their names, to answers.
+
+    With `hooks=True`, the block runs every `on_start` and `around_call` hook that this process has registered.
     """
     if not isinstance(events, (Mapping, type(None))):
         raise Refused("the second argument (events) must be a dict that maps event names to answers; to use several modules, pass them as a list: testing.local([orders, crawl])")
@@ -204,13 +214,15 @@ def local(functions: Functions | Iterable[Functions], events: Mapping[Any, Any] 
             raise Refused(f"events[{name!r}] cannot be a function; to mock a function, pass the mock in the first argument: testing.local([module, {{{name!r}: …}}])")
     plan = _faults.current
     answers = dict((name_of(each), answer) if isinstance(answer, Refusal) else outgoing(each, answer) for each, answer in (events or {}).items())
-    here = Local(by_socket(functions), answers, plan, {} if plan is None else settings_by_socket(functions))
+    here = Local(by_socket(functions), answers, plan, settings_by_socket(functions))
     before = _client.use(here)
     try:
         _mistakes.report(functions)
-        with contextlib.nullcontext() if plan is None else plan.block():
+        started = here._scheduler.hooks.started() if hooks else contextlib.nullcontext()
+        with shared_loop().block(hooks), started, contextlib.nullcontext() if plan is None else plan.block():
             yield here
             here._scheduler.catch_up(retries=True)
     finally:
         here._scheduler.close()
         _client.use(before)
+        here._scheduler.differences.report()

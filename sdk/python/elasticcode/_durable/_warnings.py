@@ -1,4 +1,4 @@
-"""Warns about an actor's data that is not stored. See _scope for the rules on imports."""
+"""Warns about code that may not do what it means to. See _scope for the rules on imports."""
 
 from __future__ import annotations
 

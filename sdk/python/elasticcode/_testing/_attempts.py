@@ -22,6 +22,7 @@ from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry
 from ..tree import Tree
 from . import _answers, _policies, _reloads, _signature
+from ._event_loop import outside_loop, shared_loop
 from ._failures import Stalled, failure_of
 from ._injection import Attempt, FaultyAttempt, Stopped
 from ._local_calls import Scheduler
@@ -29,7 +30,6 @@ from ._payloads import Json, arguments_of, encode, store
 from ._records import Document, LocalCall
 from ._sockets import Saved, is_generator, is_readonly
 from ._subjects import subject_of
-from ._threads import outside_loop
 
 T = TypeVar("T")
 
@@ -82,8 +82,7 @@ def run_function(scheduler: Scheduler, call: LocalCall) -> None:
     """Runs an attempt of a plain function. If it returns a workflow, that is stored in call.document."""
     function, appender = call.function, _Appender(call)
 
-    def run(attempt: Attempt) -> bytes | Document:
-        _local_checkpoints.set(appender)
+    def start(attempt: Attempt) -> Any:
         positional, named = arguments_of(call.request)
         with attempt.watching(function):
             value = _signature.call(function, positional, named)
@@ -91,7 +90,11 @@ def run_function(scheduler: Scheduler, call: LocalCall) -> None:
                 value = appender.drain(value)
             elif inspect.isasyncgen(value) and is_generator(function):
                 value = appender.drain_async(value)
-        value = _awaited(value, attempt, function)
+        return value
+
+    def run(attempt: Attempt) -> bytes | Document:
+        _local_checkpoints.set(appender)
+        value = start(attempt) if isinstance(function, Saved) else _awaited(scheduler.hooks.around(function, lambda: start(attempt)), attempt, function)
         if isinstance(value, Tree):
             return _document(value, call)
         _signature.types(function).check_result(value)
@@ -120,9 +123,7 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
         closure.restore()
         _local_checkpoints.set(appender)
         step_source.set(_uploads.LocalStore())
-        value = outside_loop(lambda: start(attempt))
-        if inspect.isawaitable(value) and not isinstance(value, Tree):
-            value = _awaited(settled(value), attempt, closure.function)
+        value = _awaited(outside_loop(lambda: scheduler.hooks.around(closure.function, lambda: start(attempt))), attempt, closure.function)
         if isinstance(value, Tree):
             raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
         try:
@@ -133,7 +134,8 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
 
     def start(attempt: Attempt) -> Any:
         with attempt.watching(closure.function):
-            return closure.function()
+            value = closure.function()
+        return settled(value) if inspect.isawaitable(value) and not isinstance(value, Tree) else value
 
     if (result := _attempt(scheduler, call, run)) is not None:
         scheduler.end(call, {"state": "finished", "result": result.decode()})
@@ -168,7 +170,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
                 scheduler.plan.unstored.update(_reloads.differences(cached.instance, activation.instance))
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
-            value = _signature.call(method.function, [activation.instance, *positional], named, method=True)
+            value = scheduler.hooks.around(method.function, lambda: _signature.call(method.function, [activation.instance, *positional], named, method=True))
         return _awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
 
     def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
@@ -211,14 +213,14 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
 
 async def _checking_tasks(method: Any, activation: Activation) -> Any:
     value = await method
-    activation.check_tasks(asyncio.all_tasks)  # before asyncio.run() cancels them
+    activation.check_tasks(asyncio.all_tasks)
     return value
 
 
 def _awaited(value: Any, attempt: Attempt, function: Any) -> Any:
     def run() -> Any:
         with attempt.watching(function):
-            return asyncio.run(value)
+            return shared_loop().run(value, may_change_thread=not isinstance(attempt, FaultyAttempt))  # faults reach only this thread
 
     return outside_loop(run) if inspect.iscoroutine(value) else value
 
@@ -254,6 +256,7 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
 
 def _retry_or_fail(scheduler: Scheduler, call: LocalCall, failure: Json, requested_delay: int = 0) -> None:
     call.tries += 1
+    scheduler.differences.note_failure(call)
     delay = _policies.retry_delay(call.policy, call.tries, failure) if call.policy else None
     if delay is None:
         scheduler.fail(call, failure)

@@ -24,12 +24,14 @@ from ..errors import NotFound, Refused, RemoteError, remote_error
 from . import _check, _policies, _signature
 from ._actor_data import Feed, Maps
 from ._actor_indexes import Indexes
+from ._differences import Differences
+from ._event_loop import outside_loop
 from ._failures import Stalled
 from ._faults import Entry, Plan
+from ._hooks import Hooks
 from ._payloads import Json, answer_of, arguments_of, request_for
 from ._records import ActorKey, Document, LocalCall, Scope
 from ._sockets import Method, is_durable, is_generator, is_readonly
-from ._threads import outside_loop
 
 T = TypeVar("T")
 
@@ -49,7 +51,7 @@ class _Ready(NamedTuple):
 class Scheduler:
     """Any thread may call the methods of the first section. The others need the lock, which user code runs without.
 
-    `plan` and `settings` are set only in a crash test. `run` runs an attempt, a turn or a workflow.
+    `plan` is set only in a crash test. `run` runs an attempt, a turn or a workflow.
     """
 
     def __init__(
@@ -57,6 +59,7 @@ class Scheduler:
     ) -> None:
         self.functions, self.events, self.plan = functions, events, plan
         self._run_call, self._settings = run, settings
+        self.hooks, self.differences = Hooks(), Differences(settings, plan is not None)
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.states: dict[ActorKey, str] = {}
@@ -221,7 +224,7 @@ class Scheduler:
             _check.check_policy(options)
         except Refused as error:
             return {"type": "invalid", "message": str(error)}
-        call = self.new_call({"socket": f"{parent.socket}/{name}"}, parent.depth, parent)
+        call = self.new_call({"socket": f"{parent.socket}/{name}", "policy": options}, parent.depth, parent)
         call.socket, call.step_name = parent.socket, name
         if self.plan is not None:
             call.policy = _policies.merged({}, options)
@@ -235,6 +238,7 @@ class Scheduler:
         return step
 
     def send(self, call: LocalCall) -> None:
+        self.differences.note_call(call, self.now, self.calls)
         self.calls[call.id] = call
         due = max(self.now + 1000 * call.request.get("delay", 0), call.request.get("notBefore", 0))
         if due > self.now:
@@ -411,6 +415,8 @@ class Scheduler:
             "maxRetries": call.policy.get("retries", 0),
         }
         context = copy_context()
+        for variable, value in self.hooks.variables.items():
+            context.run(variable.set, value)
         context.run(_scope.current.set, None)
         context.run(_local.set, {**variables, **{name: str(value) for name, value in fields.items()}})
         with self.running(call):

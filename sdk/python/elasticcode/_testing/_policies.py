@@ -51,13 +51,24 @@ def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], requ
         return ""
     if "per" not in settings or settings.get("key_concurrency") != 1:
         return None
+    try:
+        return str(key_in(bound_arguments(function, request), settings["per"]))
+    except (TypeError, LookupError):
+        return ""
+
+
+def bound_arguments(function: Callable[..., Any], request: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Returns a call's arguments by name, with their defaults."""
     positional, named = arguments_of(request, json.loads)
     try:
         bound = signature_of(function).bind_partial(*positional, **named)
-        bound.apply_defaults()
-        value: Any = bound.arguments
-        for field in settings["per"].split("."):
-            value = value[field]
-    except (TypeError, ValueError, LookupError):  # a stand-in can have other parameters
-        return ""
-    return str(value)
+    except (TypeError, ValueError):  # a stand-in can have other parameters
+        return {}
+    bound.apply_defaults()
+    return bound.arguments
+
+
+def key_in(value: Any, per: str) -> Any:
+    for field in per.split("."):
+        value = value[field]
+    return value

@@ -31,10 +31,10 @@ from ..errors import Refused
 from ..tree import Tree
 from . import _project, _recorded_code, _signature
 from ._actor_data import read_recorded
+from ._event_loop import outside_loop
 from ._failures import Stalled
 from ._payloads import Json, encode, store
 from ._sockets import Method, is_durable, is_generator, is_readonly
-from ._threads import outside_loop
 
 _FORMAT = 1
 _CONSENT = "replace the services that it uses with fakes, and pass side_effects=True"

@@ -17,6 +17,9 @@ class StoredSchedules:
     def __init__(self) -> None:
         self._by_socket: dict[str, dict[str, dict[str, Any]]] = {}
 
+    def active(self) -> list[dict[str, Any]]:
+        return [each for schedules in self._by_socket.values() for each in schedules.values() if each["state"] == "on"]
+
     def ask(self, method: str, request: Mapping[str, Any]) -> dict[str, Any]:
         schedules, name = self._by_socket.setdefault(request["socket"], {}), request["name"]
         if method == "Objects/SetSchedule":

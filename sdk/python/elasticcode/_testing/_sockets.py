@@ -95,7 +95,7 @@ def settings_by_socket(given: Functions | Iterable[Functions]) -> dict[str, dict
 def _settings(function: Any) -> dict[str, Any]:
     if isinstance(function, Method):
         return {**canonical(vars(function.cls).get("__actor_settings__", {})), **_settings(function.function)}
-    return canonical(getattr(function, "__task__", {}))
+    return canonical(settings) if isinstance(settings := getattr(function, "__task__", None), dict) else {}
 
 
 def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:

@@ -15,12 +15,12 @@ from .._durable._replay import VERSION, CheckedExecution, Ending, Program
 from .._durable._turn_loop import Stall
 from .._values import _codec
 from . import _answers, _injection, _signature
+from ._event_loop import outside_loop
 from ._failures import Stalled, failure_of
 from ._local_calls import Scheduler
 from ._payloads import Json, encode, store
 from ._records import LocalCall
 from ._subjects import subject_of
-from ._threads import outside_loop
 
 _compact = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 

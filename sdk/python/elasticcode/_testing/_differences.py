@@ -1,0 +1,62 @@
+"""Warns when a test uses something that a node would treat differently. Such a test still passes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from .._durable._warnings import warn
+from .._settings import canonical
+from .._settings_table import LOCAL
+from . import _cron, _refusals
+from ._payloads import Json
+from ._records import LocalCall
+
+_OF_RETRIES = {"retries", "retry_delay", "no_retry"}  # they make no difference until an attempt fails
+_OF_TIME = {"cron", "interval", "expire"}
+
+
+class Differences:
+    """Collects the warnings until report(). A log handler may submit a call, so it must not run under the scheduler's lock."""
+
+    def __init__(self, settings: Mapping[str, Json], is_crash_test: bool) -> None:
+        self._settings, self._is_crash_test = settings, is_crash_test
+        self._found: list[str] = []
+        for socket, each in settings.items():
+            if each.get("cron"):
+                self._refused(f"to deploy {socket}", _cron.problems(str(each["cron"]), str(each.get("timezone", ""))))
+
+    def report(self) -> None:
+        found, self._found = self._found, []
+        for message in found:
+            warn(message)
+
+    def note_call(self, call: LocalCall, now: int, calls: Mapping[str, object]) -> None:
+        settings, what = self._settings_of(call), f"a call of {call.socket or 'a workflow'}"
+        self._refused(what, _refusals.of_call(call.request, now, calls))
+        if settings.get("per"):
+            self._refused(what, _refusals.of_key(call.request, call.function, str(settings["per"])))
+        self._used(settings, settings.keys() - _OF_RETRIES)
+
+    def note_failure(self, call: LocalCall) -> None:
+        self._used(self._settings_of(call), {"retries"})
+
+    def note_schedule(self, request: Mapping[str, Any]) -> None:
+        self._refused(f"a schedule of {request['socket']}", _refusals.of_schedule(request))
+
+    def note_advance(self, schedules: Iterable[Json]) -> None:
+        for settings in (*self._settings.values(), *schedules):
+            self._used(settings, _OF_TIME)
+
+    def _settings_of(self, call: LocalCall) -> Json:
+        return {**({} if call.step_name else self._settings.get(call.socket, {})), **canonical(call.request.get("policy", {}))}
+
+    def _refused(self, what: str, reasons: Iterable[str]) -> None:
+        self._found += [f"a node would refuse {what}: {reason}" for reason in reasons]
+
+    def _used(self, settings: Json, names: set[str]) -> None:
+        for name in sorted(filter(settings.get, names & LOCAL.keys())):
+            if LOCAL[name] == "never" or name == "key_concurrency" and (settings[name] != 1 or "per" not in settings):
+                self._found.append(f"testing.local ignores the setting {name}; to test it, use testing.node")
+            elif LOCAL[name] == "in crash tests" and not self._is_crash_test:
+                self._found.append(f"testing.local ignores the setting {name}; to test it, use the marker flow_faults or testing.node")
