@@ -36,6 +36,7 @@ class SharedLoop:
         self._blocks: list[bool] = []  # whether each open block has hooks
         self._is_spoiled = False  # a library may expect a task in this loop that was cancelled, such as a queue's consumer
         self._runs: list[object] = []  # that have not ended
+        self._tasks: set[asyncio.Task[Any]] = set()  # keeps the garbage collector from destroying them
         atexit.register(self._close, os.getpid())
 
     @contextlib.contextmanager
@@ -91,7 +92,8 @@ class SharedLoop:
             crashed = not isinstance(error, Exception)
             raise
         finally:
-            left = asyncio.all_tasks() - earlier
+            self._tasks = asyncio.all_tasks()
+            left = self._tasks - earlier
             if crashed and left:
                 self._is_spoiled = not any(self._blocks)  # the connections of on_start need their loop
                 await _cancel(left)
