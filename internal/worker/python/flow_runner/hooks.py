@@ -47,10 +47,9 @@ class HookStack(ExitStack):
         self.entered: list[Any] = []  # the async hooks that are suspended at their yield
         self.task: Any = None  # a HookTask, from the first async hook on
 
-    def enter(self, hook: Callable, call: Any) -> None:
-        """Runs a generator up to its yield. The rest runs when the stack closes."""
-        if not inspect.isasyncgenfunction(hook):
-            manager: Any = contextmanager(hook)(call)
+    def enter(self, manager: Any) -> None:
+        """Runs a hook's context manager up to its yield. The rest runs when the stack closes."""
+        if hasattr(manager, "__enter__"):
             self.context.run(manager.__enter__)
             self.push(partial(self.context.run, manager.__exit__))
             return
@@ -58,7 +57,6 @@ class HookStack(ExitStack):
             from .hook_task import HookTask  # asyncio is slow to import
 
             self.task = HookTask(self.entered)
-        manager = asynccontextmanager(hook)(call)
         # This comes first, because an interruption can reach this thread after the hook has reached its yield.
         self.push(lambda *error: self.complete(self.exit_async(manager, error)))
         self.complete(self.enter_async(manager))
@@ -125,18 +123,21 @@ def wrap(function: Callable, own: list[Callable], wait: Wait) -> Callable:
         return function
     from elasticcode import this_call
 
+    factories = [(asynccontextmanager if inspect.isasyncgenfunction(hook) else contextmanager)(hook) for hook in hooks]
+
     def enter_all(stack: HookStack) -> None:
         call = this_call()
-        for hook in hooks:
-            stack.enter(hook, call)
+        for factory in factories:
+            stack.enter(factory(call))
 
     async def enter_all_async(stack: AsyncExitStack) -> None:
         call = this_call()
-        for hook in hooks:
-            if inspect.isasyncgenfunction(hook):
-                await stack.enter_async_context(asynccontextmanager(hook)(call))
+        for factory in factories:
+            manager = factory(call)
+            if hasattr(manager, "__enter__"):
+                stack.enter_context(manager)
             else:
-                stack.enter_context(contextmanager(hook)(call))
+                await stack.enter_async_context(manager)
 
     def plain(*args: Any, **named: Any) -> Any:
         with HookStack(wait) as stack:
