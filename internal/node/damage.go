@@ -186,7 +186,7 @@ func (n *Node) afterStop(ctx context.Context, err error) error {
 	dir := n.place.Path
 	if c.Cause != repair.Foreign && len(n.place.Directory.Peers()) == 0 && !repair.Requested(dir) {
 		if c.Cause == repair.LostSecret {
-			return fmt.Errorf("%w. Put the file back from a copy. If there is none, delete it, start the node with a new --network-secret, and set the stored secrets again", err)
+			return fmt.Errorf("%w. Put the file back from a copy. If there is none, restore a backup with `flow-node restore`. Or delete the file, start the node with a new --network-secret, and set the stored secrets again", err)
 		}
 		return fmt.Errorf("%w. To recover a single node, move %s aside and restore a backup with `flow-node restore`. If the node belongs to a cluster, run `%s`, and start it again",
 			err, dir, repair.Command(dir, "INVITE"))
