@@ -5,14 +5,11 @@ from __future__ import annotations
 import importlib
 import os
 
-import flow_runner
-
+from .django_connections import async_connections, connections
 from .project import has_table
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, AsyncIterator, Iterator
-
     from .apps import App
 
 
@@ -48,39 +45,3 @@ def files_in(folder: str) -> list[str]:
             paths["the SQLite file of the database %r" % alias] = name
     inside = os.path.join(os.path.realpath(folder), "")
     return [setting for setting, path in paths.items() if path and os.path.join(os.path.realpath(path), "").startswith(inside)]
-
-
-def close_broken() -> None:
-    """Closes expired connections, and persistent ones that the server has dropped since the last call."""
-    from django import db
-
-    db.reset_queries()  # with DEBUG, they would accumulate
-    db.close_old_connections()
-    for connection in db.connections.all():
-        if connection.connection is not None and not connection.is_usable():
-            connection.close()
-
-
-def connections(_: Any) -> Iterator[None]:
-    from django.db import close_old_connections
-
-    close_broken()
-    try:
-        yield
-    finally:
-        close_old_connections()
-
-
-async def async_connections(_: Any) -> AsyncIterator[None]:
-    """Does the same in the thread in which Django runs the queries of coroutines."""
-    if flow_runner.shared:  # django_threads does it, if the call needs that thread
-        yield
-        return
-    from asgiref.sync import sync_to_async
-    from django.db import close_old_connections
-
-    await sync_to_async(close_broken)()
-    try:
-        yield
-    finally:
-        await sync_to_async(close_old_connections)()

@@ -8,7 +8,7 @@ from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext
 from django import db
 
-from .app_django import close_broken
+from .django_connections import close_broken
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -11,6 +11,7 @@ from functools import partial
 import flow_runner
 
 from .contexts import adopt, await_in, move_here, resume_in
+from .django_connections import needs_threads
 from .functions import is_coroutine
 
 TYPE_CHECKING = False
@@ -107,8 +108,7 @@ def start(exits: ExitStack, wait: Wait) -> None:
 
 
 def django_hooks(function: Callable) -> list[Callable]:
-    """Returns the hooks that a shared call needs if the loader or the app itself has set up Django."""
-    if not (flow_runner.shared and "django.apps" in sys.modules and sys.modules["django.apps"].apps.ready):
+    if not needs_threads():
         return []
     from .django_threads import async_query_thread, query_thread
 
