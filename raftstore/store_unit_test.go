@@ -153,7 +153,7 @@ func TestOnlyAnUntouchedReplicaIsBootstrapped(t *testing.T) {
 			g := f.withoutRaft()
 			c.prepare(g)
 			f.disk.writes.take()
-			must(t, g.bootstrap())
+			must(t, g.bootstrap(nil))
 			equal(t, "writes", f.disk.writes.take(), c.writes)
 		})
 	}

@@ -285,6 +285,9 @@ const testGroup messages.GroupID = 7
 // try opens the store and its replica. It fails the test if the start's check predicts another outcome.
 func (n *node) try(bootstrap bool) error {
 	n.t.Helper()
+	if n.store == nil && n.group != nil {
+		n.group.Close(patience(n.t)) // crash does not wait for the last writes
+	}
 	_, inspected := n.parts.Logs.(raftstore.Inspector)
 	checked := n.check()
 	err := n.open(bootstrap)
