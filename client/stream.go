@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
@@ -108,7 +107,7 @@ func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
 	case <-s.done:
 		return 0, s.failure()
 	}
-	size := proto.Size(m)
+	size, invalid := checkStreamed(m)
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
@@ -117,6 +116,11 @@ func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
 	}
 	s.tag++
 	tag := s.tag
+	if invalid != nil {
+		s.deliver(Answer{Tag: tag, Err: invalid})
+		s.mu.Unlock()
+		return tag, nil
+	}
 	r := &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size}
 	s.pending[tag] = r
 	sender := s.wake

@@ -71,6 +71,9 @@ func sendBatch(ctx context.Context, s *Stream, to *lane, batch []*request) error
 		batch = batch[:1]
 		response, err = submitAsSend(ctx, to, batch[0].message.Run)
 	}
+	if err != nil && len(batch) > 1 && ctx.Err() == nil && !tryAgain(ctx, restored(err)) {
+		return sendBatch(ctx, s, to, batch[:len(batch)/2]) // the cause may be a later call, such as one that is too large for a proxy
+	}
 	if err != nil {
 		return err
 	}

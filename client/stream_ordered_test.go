@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -23,7 +24,8 @@ import (
 // lanes serves Tasks/Send. Like a node, it skips a socket's items after one that may be resent.
 type lanes struct {
 	messagesconnect.UnimplementedTasksHandler
-	reject func(*messages.RunRequest) error
+	reject   func(*messages.RunRequest) error
+	maxBytes int // of a request, unless it is 0
 
 	mu     sync.Mutex
 	stored map[string][]string // the keys of each socket's calls
@@ -53,7 +55,7 @@ func (l *lanes) sendOnly(t *testing.T, calls []*messages.RunRequest) []client.An
 	t.Helper()
 	l.stored = map[string][]string{}
 	mux := http.NewServeMux()
-	mux.Handle(messagesconnect.NewTasksHandler(l))
+	mux.Handle(messagesconnect.NewTasksHandler(l, connect.WithReadMaxBytes(l.maxBytes)))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	server := httptest.NewUnstartedServer(mux)
 	server.Config.Protocols = new(http.Protocols)
@@ -129,5 +131,21 @@ func TestSendOnlyReportsAFullSocketAndContinues(t *testing.T) {
 	answers := l.sendOnly(t, []*messages.RunRequest{{Socket: "full", WaitFull: true, Timeout: 1}, {Socket: "full"}, {Socket: "free", Id: "last"}})
 	if !errors.Is(answers[0].Err, messages.Exhausted) || !errors.Is(answers[1].Err, messages.Exhausted) || answers[2].Call.GetId() != "last" {
 		t.Errorf("answers: %+v", answers)
+	}
+}
+
+func TestAnOversizedCallFailsAlone(t *testing.T) {
+	calls := make([]*messages.RunRequest, 200)
+	for i := range calls {
+		calls[i] = &messages.RunRequest{Socket: "a", Id: strconv.Itoa(i)}
+	}
+	large := strings.Repeat("x", 64<<10)
+	calls[100].Data = &large
+	calls[199].Positional = slices.Repeat([]string{large}, 2100) // too large for any node
+	l := &lanes{reject: func(*messages.RunRequest) error { return nil }, maxBytes: len(large)}
+	for i, a := range l.sendOnly(t, calls) {
+		if want := map[int]error{100: messages.Exhausted, 199: messages.Invalid}[i]; !errors.Is(a.Err, want) {
+			t.Errorf("call %d: got %v, want %v", i, a.Err, want)
+		}
 	}
 }

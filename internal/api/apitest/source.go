@@ -92,7 +92,7 @@ func (w *world) Printed(_ context.Context, node messages.NodeID, q *messages.Pri
 }
 
 func (w *world) Info(context.Context) (*messages.NetworkInfo, error) {
-	return &messages.NetworkInfo{NetworkId: Network.NetworkId, Name: Network.Name, Version: "test", Cpus: 4,
+	return &messages.NetworkInfo{NetworkId: Network.NetworkId, Name: Network.Name, Version: "test", Cpus: 4, FeatureLevel: w.Level(),
 		Groups: []*messages.GroupInfo{{Group: 0, Leader: "alpha", Voters: []string{"alpha"}}}}, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"runtime/debug"
 	"strconv"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -92,7 +93,15 @@ func InfoOf(ctx context.Context, err error) *messages.ErrorInfo {
 	if cause := context.Cause(ctx); errors.Is(cause, ErrStopping) {
 		return ErrStopping.Info()
 	}
-	return messages.InfoOf(err)
+	info := messages.InfoOf(err)
+	if info != nil {
+		// A message may quote part of a character. The response could then not be encoded, which
+		// would also fail the other calls in it.
+		for _, text := range []*string{&info.Subject, &info.Reason, &info.Hint} {
+			*text = strings.ToValidUTF8(*text, "\uFFFD")
+		}
+	}
+	return info
 }
 
 // ConnectError puts an error into its wire form: a code, the full sentence, and

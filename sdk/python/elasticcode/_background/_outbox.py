@@ -75,6 +75,8 @@ class Outbox:
         lane = self._lane(network, lane_of(socket))
         group = lane.groups[-1] if lane.groups else None
         fits = group is not None and not group.sealed and len(group.data) < _MAX_ITEMS and group.size + size <= _MAX_REQUEST_BYTES
+        if group is not None and ("priority" in request or "policy" in request):
+            fits = fits and _option_types(group.request) == _option_types(request)
         if group is None or not (fits and group.request == request and group.owner == owner and group.parent == parent):
             group = Group(network)
             group.mux, group.lane = self._mux, lane.name
@@ -277,7 +279,7 @@ class Outbox:
         lane.error = None
         if _policy.is_unsupported(error) and (group.count > 1 or "policy" in group.request):
             self._fall_back(lane, group)
-        elif not (isinstance(error, Refused) and self._split(lane, group)):
+        elif not (_may_concern_one_call(group, error) and self._split(lane, group)):
             self._fail(lane, group, error)
 
     def _fall_back(self, lane: Lane, group: Group) -> None:
@@ -358,6 +360,16 @@ class Outbox:
                 listeners += take_all(group.on_ended)
             group.data, group.request = NO_DATA, EMPTY
             return listeners
+
+
+def _option_types(request: Mapping[str, Any]) -> tuple[type, ...]:
+    """Returns the types of the numeric options. True and numpy's 1 equal 1, but a call with them is refused."""
+    return type(request.get("priority")), *map(type, request.get("policy", EMPTY).values())
+
+
+def _may_concern_one_call(group: Group, error: FlowError) -> bool:
+    """Reports whether one call may have caused a batch's rejection, with its arguments or with a missing or forbidden blob."""
+    return isinstance(error, Refused) or any('"$flow.blob"' in text for text in group.data)
 
 
 def _expiry_error(group: Group, limit: float, cause: FlowError | None) -> FlowError:

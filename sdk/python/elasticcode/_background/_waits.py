@@ -11,11 +11,12 @@ from typing import Any
 
 from .._transport import _client
 from .._transport._client import Network, Request, Unsupported
-from ..errors import FlowError, Full, Timeout, Unreachable
+from ..errors import FlowError, Full, Refused, Timeout, Unreachable
 from ._group import ENDS, Group, Listener, notify, take_all
 from ._loop import Exchange, Limit, Loop, Outcome, as_flow_error
 
 _MAX_ITEMS = 4096  # in one Tasks/Wait
+_MAX_ID = 256  # characters; no call's ID is longer
 _MAX_OPEN = 8  # requests for each network, unless they are all full
 _MAX_POLLS = 256  # connections for groups that are polled one by one
 _POLL_TIMEOUT = 1.0  # seconds for each such poll, after which other groups get the connection
@@ -81,6 +82,9 @@ class Waits:
                 group.waiting = bool(group.on_ended)
             items = {group: _item(group) for group in groups if group.waiting}
         legacy = _client.is_legacy(network)
+        for group in [group for group in items if not _is_plausible(group.first)]:  # it would fail the whole request
+            del items[group]
+            self._fail([group], Refused(f"{group.first!a:.80} is not a valid call ID; use the id of the Result that submit() returns"))
         shared = [group for group in items if not legacy and not group.large]
         try:
             for at in range(0, len(shared), _MAX_ITEMS):
@@ -196,6 +200,10 @@ class Waits:
                 group.waiting, group.failing_since = False, None
                 listeners += take_all(group.on_ended)
         notify(listeners, error)
+
+
+def _is_plausible(call_id: object) -> bool:
+    return isinstance(call_id, str) and call_id.isascii() and len(call_id) <= _MAX_ID
 
 
 def _item(group: Group) -> dict[str, Any]:
