@@ -13,6 +13,7 @@ import tempfile
 import time
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Callable
 
@@ -20,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "sdk/python"))
 os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
 
-from driver import LANGUAGES, WAIT  # noqa: E402
+from driver import LANGUAGES, WAIT, until  # noqa: E402
 from elasticcode import Result, Socket, testing  # noqa: E402
 from elasticcode._testing import _node  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
@@ -85,7 +86,7 @@ class App:
         self._port, self._running = _node._free_ports(), contextlib.ExitStack()
         shutil.copytree(source, self.folder, symlinks=True)
         language = next(each for each in LANGUAGES.values() if (source / each.setting[0]).exists())
-        self._options = (*language.options, *options, *(() if shared else ("--concurrency=2",)))
+        self._options = (*language.options, *options, *(() if shared else ("--concurrency=3",)))  # the third runs durable turns
         if shared:
             name, place, setting = language.setting
             text = (source / name).read_text("utf-8")
@@ -97,7 +98,7 @@ class App:
     def start(self) -> None:
         """Starts the node, and makes it the network of `Socket` and `Result`."""
         home = self.node.directory
-        process = self._running.enter_context(self.node._process(home, self._port, f"--cpus={1 if self.shared else 2}"))
+        process = self._running.enter_context(self.node._process(home, self._port, f"--cpus={1 if self.shared else 3}"))
         self.node.address = _node._address(process, home / "node.log")
         network = self._running.enter_context(contextlib.closing(_client.Network(self.node.address, anonymous=True)))
         self._running.callback(_client.use, _client.use(network))
@@ -111,6 +112,18 @@ class App:
         """Deploys `folder` as a new commit."""
         (self.folder / "release.txt").write_text(uuid.uuid4().hex)
         self.node.spawn(None, *self._options, directory=self.folder)
+
+    def start_deployment(self) -> Future[None]:
+        """Returns once a new commit is current. The future is done when the calls of the old commit have ended too."""
+
+        def count() -> int:
+            return (self.node.directory / "node.log").read_bytes().count(b"event=code_deployed")
+
+        before, thread = count(), ThreadPoolExecutor(1)
+        deployment = thread.submit(self.deploy)
+        thread.shutdown(wait=False)
+        until(lambda: deployment.done() or count() > before)
+        return deployment
 
     def markers(self) -> list[str]:
         """Returns a new marker for each call."""
