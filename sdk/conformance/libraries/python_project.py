@@ -35,7 +35,7 @@ class PythonProject(Deployment):
         cls.postgres = Postgres(cls.addClassCleanup)
         cls.project = Path(shutil.copytree(Path(__file__).with_name("python"), cls.directory / "project"))
         manual = (ROOT / "docs/guides/deploying.md").read_text("utf-8")
-        (cls.project / "reporting.py").write_text(re.search(r"# reporting.py\n(.*?)```", manual, re.S)[1])
+        (cls.project / "reporting.py").write_text(re.search(r"```python\n(import sentry_sdk\n.*?)```", manual, re.S)[1])
         cls.token = cls.node.flowcli("add", "join-token", "shop", "--processor", "shop").strip()
         cls.records_file = cls.directory / "records"
 
