@@ -13,12 +13,13 @@ import (
 
 // OUTER and INNER are "def" or "async def". Resetting a variable fails in any other context.
 const pythonHookPairs = `
-import asyncio, time
+import asyncio, gc, time
 from contextvars import ContextVar
 from elasticcode import actor, around_call, durable, on_start, step
 
 path, reply = ContextVar("path"), ContextVar("reply", default="none")
 tasks = set()
+gc.disable()  # Python ignores a cancellation's SystemExit in a finalizer, and the node then has to kill the worker
 
 def note_task():
     if asyncio._get_running_loop(): tasks.add(asyncio.current_task())
@@ -77,7 +78,7 @@ def spins(path):
     while True: time.sleep(0.001)
 async def sleep(path):
     plain()
-    open(path, "w").close()
+    asyncio.get_running_loop().call_soon(lambda: open(path, "w").close())
     await asyncio.Event().wait()
 def sleeps(path): return sleep(path)
 `
