@@ -1,11 +1,14 @@
 package sim
 
 import (
+	"maps"
 	"math/rand/v2"
 	"path"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/elasticcode/flow/sim/twin"
 )
 
 // sickness is what is wrong with a disk. The zero value is a good one.
@@ -112,8 +115,43 @@ const (
 	rotWays
 )
 
+// Ways in which a replica loses data of any age.
+const (
+	rotNewest  = rotWays + iota // the last record of a log is zeros
+	rotMissing                  // a file or a replica's folder is gone
+)
+
+// writeBack makes all writes durable, so that the next crash is only that of a process.
+func (d *disk) writeBack() {
+	for _, i := range d.inodes {
+		i.sync(d.now())
+	}
+}
+
+// rotReplica is rot for rotNewest and rotMissing.
+func (d *disk) rotReplica(rng *rand.Rand, way int) string {
+	logs := d.logs("*")
+	if len(logs) == 0 {
+		return ""
+	}
+	log := logs[rng.IntN(len(logs))]
+	if way == rotNewest {
+		from, to := twin.LastRecord(d.inodes[log].data)
+		clear(d.inodes[log].data[from:to])
+		return log
+	}
+	within := func(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
+	names := without(d.names(), func(name string) bool { return !within(name, path.Dir(log)) })
+	gone := names[rng.IntN(len(names))]
+	maps.DeleteFunc(d.inodes, func(name string, _ *inode) bool { return within(name, gone) })
+	return gone
+}
+
 // rot damages one file, and names it; empty: there is none that is old.
 func (d *disk) rot(rng *rand.Rand, way int) string {
+	if way >= rotWays {
+		return d.rotReplica(rng, way)
+	}
 	if blobs := d.children(path.Clean(heldBlobs)); len(blobs) > 0 && rng.IntN(2) == 0 { // damage all, so that some are read
 		for _, name := range blobs {
 			if data := d.inodes[heldBlobs+name].data; len(data) > 0 {

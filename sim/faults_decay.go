@@ -3,13 +3,17 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/sim/twin"
 )
 
-const faultDecay = "decay"
+const (
+	faultDecay  = "decay"
+	faultLatent = "latent"
+)
 
 const (
 	maxDecayed = 2
@@ -38,16 +42,67 @@ func decay(w *World, e Event) {
 	}
 	w.mayDecay = true
 	for _, m := range []*machine{w.machines[e.Node], w.machines[e.Peer]} {
-		file := m.disk.inodes[coldFile]
-		if file == nil || m.repair.decayed || w.decayed == maxDecayed {
-			continue
+		if m.canDecay() && w.scrubDelay(m.index) == quickScrub && w.decayed < maxDecayed {
+			m.decay(e)
 		}
-		w.decayed++
-		file.data[int(e.Share*float64(len(file.data)))] ^= 1
-		m.repair.decayed, m.repair.interruption = true, e
-		w.record(m.name, m.boots, noteDecayed)
-		m.seen(nil, noteDecayed)
 	}
+}
+
+// canDecay excludes a repaired server, which does not repair itself again within a day.
+func (m *machine) canDecay() bool {
+	return m.disk.inodes[coldFile] != nil && m.repair.decayed == nil && !m.repair.completed
+}
+
+func (m *machine) decay(e Event) {
+	file := m.disk.inodes[coldFile]
+	m.world.decayed++
+	file.data[int(e.Share*float64(len(file.data)))] ^= 1
+	m.repair.decayed, m.repair.interruption = file, e
+	m.world.record(m.name, m.boots, noteDecayed)
+	m.seen(nil, noteDecayed)
+}
+
+func latentFault() kind {
+	return kind{faultLatent, "cold data is damaged on two servers, only one scrub notices it, and the operator follows all advice concurrently", func(rng *rand.Rand, nodes int, e *Event) {
+		e.Peer, e.Share = rng.IntN(nodes), rng.Float64()
+	}, decayUnnoticed}
+}
+
+// The pauses of the servers' scrubs.
+const (
+	quickScrub = time.Second
+	slowScrub  = 12 * time.Hour
+)
+
+// slowScrubber returns the index of the server that never scrubs within a run, or -1. It is the Peer of the
+// first latent fault.
+func (w *World) slowScrubber() int {
+	if i := slices.IndexFunc(w.script, func(e Event) bool { return e.Kind == faultLatent }); i >= 0 {
+		return w.script[i].Peer
+	}
+	return -1
+}
+
+// scrubDelay returns 0 in a run without cold data.
+func (w *World) scrubDelay(index int) time.Duration {
+	switch {
+	case index == w.slowScrubber():
+		return slowScrub
+	case w.has(faultDecay) || w.has(faultLatent):
+		return quickScrub
+	}
+	return 0
+}
+
+// decayUnnoticed damages the cold data of Node and of the slow scrubber.
+func decayUnnoticed(w *World, e Event) {
+	first, second := w.machines[e.Node], w.machines[w.slowScrubber()]
+	if w.changesVersion() || first == second || !first.canDecay() || !second.canDecay() || !w.takeCopy() {
+		return
+	}
+	first.decay(e)
+	second.decay(e)
+	first.repair.partner, second.repair.partner = second, first
 }
 
 // interruptRepair is called before each operation of the disk, with its arguments.

@@ -35,8 +35,8 @@ const (
 // diskFaults are what befalls disks.
 func diskFaults() []kind {
 	return []kind{
-		{faultRot, "a node crashes and old data in one file is corrupted; once per run, and only if other nodes have a copy", func(rng *rand.Rand, _ int, e *Event) {
-			e.Count, e.Share, e.For = rng.IntN(rotWays), rng.Float64(), some(rng, faultDown)
+		{faultRot, "a node crashes and one file is corrupted or deleted; only if the other nodes have intact copies", func(rng *rand.Rand, _ int, e *Event) {
+			e.Count, e.Share, e.For = rng.IntN(rotMissing+1), rng.Float64(), some(rng, faultDown)
 		}, rot},
 		{faultIO, "all operations of a node's disk fail", func(rng *rand.Rand, _ int, e *Event) {
 			e.For = some(rng, faultDiskFor)
@@ -60,6 +60,7 @@ func diskFaults() []kind {
 			e.Count, e.Share, e.For = rng.IntN(2), rng.Float64(), some(rng, faultHangFor)
 		}, limitDisks},
 		decayFault(),
+		latentFault(),
 	}
 }
 
@@ -67,8 +68,15 @@ func diskFaults() []kind {
 // that it could be.
 func rot(w *World, e Event) {
 	m := w.machines[e.Node]
+	// An older release notices neither of the last two ways, and after a power loss no release notices rotNewest.
+	if e.Count >= rotWays && (w.changesVersion() || !m.running) {
+		e.Count = rotErased
+	}
 	if m.leaving || !w.takeCopy() {
 		return
+	}
+	if e.Count == rotNewest {
+		m.disk.writeBack()
 	}
 	if m.running {
 		m.downFor = int64(e.For)

@@ -52,6 +52,7 @@ func emptyFounder(w *World, e Event) {
 	m.crashFor(foreignDown)
 	w.wiped(m)
 	m.unsetEnv("SIM_JOIN")
+	m.unsetEnv("SIM_EXPECT")
 	m.foreign = foreignState{stranger: true, mustPark: w.isUndisturbed(founderFor)}
 	w.after(founderFor, func() {
 		w.expectParked(m)

@@ -35,7 +35,8 @@ func memberKinds() []kind {
 // takeCopy says whether a node's copy of the data may be taken away now, and that
 // it is.
 func (w *World) takeCopy() bool {
-	if w.taken || w.copies() < leastCopies || w.blobs != nil && !w.blobs.redundant() {
+	promised := w.forms() && w.added == 0 // events begin after the first acknowledged write
+	if w.taken || !promised && w.copies() < leastCopies || w.blobs != nil && !w.blobs.redundant() {
 		return false
 	}
 	w.taken = true

@@ -153,6 +153,7 @@ func checkLogs(logs Logs, h History) (broken []Violation, notes History) {
 		broken = append(broken, checkErasures(r, h)...)
 		if group == messages.Meta {
 			broken = append(append(broken, checkPool(r.state, h)...), checkLinks(r.done, h)...)
+			broken = append(broken, checkForming(r.done, h)...)
 			continue
 		}
 		notes = append(notes, claimNotes(r.done)...)

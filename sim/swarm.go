@@ -125,6 +125,7 @@ func (o Options) varied(seed uint64) Options {
 	if o.Zones == 0 && rng.IntN(2) == 0 {
 		o.Zones = 2 + rng.IntN(2)
 	}
+	o.Expect = o.Expect || o.Nodes > 1 && stream(seed, "expect").IntN(2) == 0
 	return o
 }
 

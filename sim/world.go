@@ -32,6 +32,7 @@ type Options struct {
 	External int           `json:"external,omitempty"` // external nodes, which need a stateful flow
 	Embedded bool          `json:"embedded,omitempty"` // the servers bring code like external nodes; the other code needs Workers
 	Zones    int           `json:"zones,omitempty"`    // the servers are assigned to this many zones in turn; 0: no zones
+	Expect   bool          `json:"expect,omitempty"`   // the servers start together with --expect
 	Blobs    bool          `json:"blobs,omitempty"`    // clients and functions send their values as blobs
 	For      time.Duration `json:"for"`                // simulated; must be longer than Settle
 	Callers  int           `json:"callers"`            // that call at the same time; 0: DefaultCallers
@@ -78,9 +79,10 @@ type World struct {
 	leapUntil int64          // a node's clock is days wrong so long
 	count     map[string]int // of events, by kind
 	history   History
-	taken     bool // a copy of the data was taken away
+	taken     bool // a copy of the data was taken away, and not repaired since
 	mayDecay  bool // only a replacement or decay took it
 	decayed   int  // servers
+	founded   bool // see disturbForming
 	backups   []backup
 	survivors []survivors  // of nodes that were lost for good, as if they were
 	logs      Logs         // of the groups, as their replicas applied them
@@ -142,6 +144,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	}
 	if w.changesVersion() {
 		w.options.Workers, w.options.External, w.options.Embedded = 0, 0, false // the older release has no worker nodes
+		w.options.Expect = false                                                // nor does it wait for three voters
 	}
 	if o.Blobs && !w.changesVersion() { // the older release has no blobs
 		w.blobs = newBlobChecker(w)
@@ -194,6 +197,9 @@ func (w *World) build() {
 		}
 		m.older = w.changesVersion()
 		addresses = append(addresses, m.address().String()+":7460")
+	}
+	if w.options.Expect {
+		w.startTogether()
 	}
 	clients := w.machine("clients")
 	if index, ok := w.options.witness(); ok {
@@ -248,8 +254,8 @@ func (o Options) cpus(role string) int {
 // serverEnv returns the environment of the server with an index.
 func (w *World) serverEnv(index int) [][2]string {
 	env := w.nodeEnv(w.serverRole(index))
-	if w.has(faultDecay) {
-		env = append(env, [2]string{"SIM_SCRUB", "1"})
+	if delay := w.scrubDelay(index); delay > 0 {
+		env = append(env, [2]string{"SIM_SCRUB", strconv.FormatInt(int64(delay), 10)})
 	}
 	if w.hasSecret() {
 		env = append(env, [2]string{"SIM_SECRET", "1"})
@@ -317,6 +323,7 @@ func (w *World) note(m *machine, line string) {
 		w.blobs.note(m, line)
 	}
 	w.followRepair(m, line)
+	w.disturbForming(line)
 	switch {
 	case line == "prepared":
 		w.perform()

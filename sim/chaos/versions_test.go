@@ -117,7 +117,7 @@ func (l *lab) noReplicaDiverged() {
 }
 
 // divergence matches what either version logs when the digests of replicas differ.
-var divergence = regexp.MustCompile(`.*(diverged|another state than the others).*`)
+var divergence = regexp.MustCompile(`.*(diverged|replicas_mismatched|another state than the others).*`)
 
 // refusesOlder starts a node of the older version on the data of one that has
 // changed, and on an empty directory: it ends, and says what to do.

@@ -9,7 +9,7 @@ import (
 )
 
 // repairEvents are the log events from which the host follows repairs.
-var repairEvents = []string{"damage_found", "node_parked", "repair_started", "repair_completed", "purge_reported"}
+var repairEvents = []string{"damage_found", "node_parked", "repair_blocked", "repair_started", "repair_completed", "purge_reported"}
 
 // repairs is a log handler that also tells the host about repairEvents.
 type repairs struct{ slog.Handler }

@@ -127,6 +127,8 @@ func mutations() []mutation {
 		{bug: plant.WentBack, corpus: "rollback.json"},
 		{bug: plant.DamagedLeads, corpus: "long/decay-two.json"},
 		{bug: plant.RepairsOverlap, corpus: "long/decay-five.json"},
+		{bug: plant.VotersUnverified, corpus: "latent.json"},
+		{bug: plant.ServesWhileForming, corpus: "expect.json"},
 		{bug: plant.ReceiptIgnoresOldData, corpus: "decay.json"},
 		{bug: plant.OutboxLeftBehind, faults: []string{"transfer", "kill"}},
 		{bug: plant.StartsNotSent, faults: []string{"transfer", "kill"}},
@@ -244,6 +246,9 @@ func mutations() []mutation {
 		{bug: plant.SendOvertakes, pkg: "internal/api", test: "TestSendKeepsEachSocketsOrderAcrossResends", story: true},
 		{bug: plant.HashGrantsAccess, pkg: "internal/api", test: "TestHashGrantsNoAccess", story: true},
 
+		{bug: plant.FounderBootstraps, pkg: "internal/node", test: "TestAFounderBootstrapsNoGroupTwice", story: true},
+		{bug: plant.ManualRepairsOverlap, pkg: "internal/state/model", test: "TestARunningServersManualRepairWaitsForOthers", story: true},
+		{bug: plant.MinorityDiverges, pkg: "cluster", test: "TestOnlyAQuorumOfThePlacementDeclaresDivergence", story: true},
 		{bug: plant.MoveLosesZone, pkg: "internal/state/model/placement", test: "TestSpreadingConverges", story: true},
 		{bug: plant.PartitionUsedEarly, pkg: "internal/state/model/placement", test: "TestSpreadingConverges", story: true},
 
