@@ -1,8 +1,10 @@
 package identity
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -16,7 +18,11 @@ func (d *Directory) Peers() []string {
 	if err != nil {
 		return nil
 	}
-	return strings.Fields(string(b))
+	// A damaged line would name some other host or port.
+	complete := b[:bytes.LastIndexByte(b, '\n')+1]
+	return slices.DeleteFunc(strings.Fields(string(complete)), func(address string) bool {
+		return strings.ContainsFunc(address, func(r rune) bool { return r < ' ' || r > '~' })
+	})
 }
 
 // SetPeers keeps the addresses for the next start.

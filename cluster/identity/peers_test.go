@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 )
@@ -29,5 +31,17 @@ func TestPeersAreKept(t *testing.T) {
 	defer d.Close()
 	if got := d.Peers(); !slices.Equal(got, []string{"h:3"}) {
 		t.Errorf("after a restart: %v", got)
+	}
+}
+
+func TestDamagedPeersAreIgnored(t *testing.T) {
+	d := &Directory{path: t.TempDir()}
+	for _, text := range []string{"h:7462\nh:74", "h:7462\n\x00\x00:7462\n", "\xe8:7462\nh:7462\n"} {
+		if err := os.WriteFile(filepath.Join(d.path, peersFile), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Peers(); !slices.Equal(got, []string{"h:7462"}) {
+			t.Errorf("%q has the peers %q", text, got)
+		}
 	}
 }
