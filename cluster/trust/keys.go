@@ -162,7 +162,7 @@ func (k *Keys) store(keys ...[]byte) error {
 	return err
 }
 
-// replaceFile atomically writes a file that only its owner can read.
+// replaceFile atomically and durably writes a file that only its owner can read.
 func replaceFile(path, text string) error {
 	file, err := os.CreateTemp(filepath.Dir(path), ".keys-*") // 0600
 	if err != nil {
@@ -173,7 +173,14 @@ func replaceFile(path, text string) error {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	return os.Rename(file.Name(), path)
+	if err := os.Rename(file.Name(), path); err != nil {
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
 }
 
 // Seal encrypts a value so that it can be decrypted only for the same purpose. Encryption is

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/raftstore"
 )
 
@@ -23,6 +24,10 @@ func (n *Node) scrubbedFiles() ([]raftstore.File, error) {
 		}
 	}
 	files = append(files, recordFile(n.dataFile("identity"), n.place.Directory), recordFile(n.dataFile("met"), n.rollback.Met()))
+	files = append(files, recordFile(n.dataFile(trust.KeysFile), n.keys))
+	if path := n.config.SecretPath(n.place.Path); n.identity != nil {
+		files = append(files, recordFile(path, trust.StoredSecret{Path: path, Identity: n.identity}))
+	}
 	slices.SortFunc(files, func(a, b raftstore.File) int { return cmp.Compare(a.Path, b.Path) })
 	return files, nil
 }
@@ -36,7 +41,7 @@ type cachedRecord interface {
 func recordFile(path string, r cachedRecord) raftstore.File {
 	read := func(raftstore.Pace) error {
 		err := r.Verify()
-		if errors.Is(err, identity.ErrDamaged) {
+		if errors.Is(err, identity.ErrDamaged) || errors.Is(err, trust.ErrDamaged) {
 			return raftstore.Healable(fmt.Errorf("%w: %w", err, raftstore.ErrCorrupt))
 		}
 		return err
