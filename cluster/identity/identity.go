@@ -190,6 +190,15 @@ func (d *Directory) SetName(name string) error {
 	return d.write(i)
 }
 
+// SkipBoots makes the next start follow a boot that the file has forgotten.
+func (d *Directory) SkipBoots(last uint64) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	i := d.Identity()
+	i.Boot = max(i.Boot, last)
+	return d.write(i)
+}
+
 // SetLacks records whether the disk lacks what the node has acknowledged.
 func (d *Directory) SetLacks(lacks bool) error {
 	d.mu.Lock()

@@ -56,7 +56,8 @@ type loop interface{ Run(ctx context.Context) }
 func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 	return []loop{
 		&controller.ModelFollower{Self: n.self, Config: n.config, Place: n.place, Model: n.model, Members: n.members,
-			Gossip: n.gossip, Agent: n.agent, Format: n.boundary.Format, Kick: n.kick, Log: n.log},
+			Gossip: n.gossip, Agent: n.agent, Format: n.boundary.Format, Kick: n.kick, Log: n.log,
+			Restart: func(reason string) { n.fail(restartError(reason)) }},
 		&controller.MemberFollower{Self: n.self, Config: n.config, Model: n.model, Replicas: n.replicas, Gossip: n.gossip,
 			Peers: n.peers, Removed: n.removed, Outdated: n.outdated, Kick: n.kick, Fail: n.fail},
 		monitor,

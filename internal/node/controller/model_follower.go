@@ -27,6 +27,7 @@ type ModelFollower struct {
 	Agent   *agent.Agent
 	Format  func(level uint32) error // upgrades the state store, and may be nil
 	Kick    func()                   // wakes the loops that reconcile replicas
+	Restart func(reason string)
 	Log     *slog.Logger
 
 	toldLevel uint32 // the feature level that was last gossiped
@@ -41,6 +42,7 @@ func (f *ModelFollower) Run(ctx context.Context) {
 		f.Kick()
 		f.tellLevel()
 		f.heedName()
+		f.skipForgottenBoots()
 		f.Members.SaveAddresses()
 		f.assign(ctx)
 		select {
@@ -48,6 +50,21 @@ func (f *ModelFollower) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// skipForgottenBoots restarts a server whose identity is an older copy, because the network ignores every
+// boot before the latest. While that boot is up, this process may be a second copy of the server.
+func (f *ModelFollower) skipForgottenBoots() {
+	known := f.Model.NodeObject(f.Self.Node)
+	last := known.GetNode().GetBoot()
+	if last <= f.Self.Boot || known.GetStatus() != model.Down {
+		return
+	}
+	if err := f.Place.Directory.SkipBoots(last); err != nil {
+		f.Log.Error("cannot update an older copy of the file identity", "error", err)
+		return
+	}
+	f.Restart("the file identity was an older copy, so the server restarts with a higher start count")
 }
 
 // tellLevel tells the others at which level the network is, and has the state store follow.
