@@ -57,6 +57,8 @@ var stages = []stage{
 		each: matching(e2eTests, withBrokers), script: e2eTest},
 	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
 		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
+	{name: "damage", suite: check, about: "starts and repairs with every kind of damaged file", after: []string{"e2e-build", "release-env"},
+		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/damage`},
 	// The journey finds the SDK beside the folder of the programs.
 	{name: "portable", suite: check, about: "the node for macOS, on Linux", heavy: true, after: []string{"e2e-build"}, programs: []string{"ps", "lsof"}, script: `
 		export GOGC=400 NEW_BIN=$ROOT/bin/portable/bin

@@ -227,7 +227,7 @@ const (
 	HashGrantsAccess   Bug = "hash-grants-access"    // a handle is accepted although its call does not name the blob
 )
 
-// Bugs in the reaction to damaged files. TestEveryDamage in sim/chaos has a case for each.
+// Bugs in the reaction to damaged files. sim/damage and sim/mutations check that tests find them.
 const (
 	MissingReplicaIsNew  Bug = "missing-replica-is-new" // a listed replica whose files are missing is created again
 	FounderBootstraps    Bug = "founder-bootstraps"     // a founder bootstraps a group that already exists
