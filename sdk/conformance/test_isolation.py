@@ -92,11 +92,12 @@ def cases_of(language: str) -> list[Case]:
 
 
 def sample(cases: list[Case]) -> list[Case]:
-    """Returns a few cases that have every ending, and every kind and hook in each style."""
+    """Returns a few cases that have every quick ending, and every kind and hook in each style."""
 
     def traits(case: Case) -> set[object]:
         return {case.ending, (case.style, case.kind), (case.style, case.hook)}
 
+    cases = [case for case in cases if case.ending not in ("deployment", "shutdown")]  # the stage libraries has both
     shuffled, chosen = random.Random(SEED).sample(cases, len(cases)), []
     missing = {trait for case in cases for trait in traits(case)}
     while missing:
