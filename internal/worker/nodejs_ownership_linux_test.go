@@ -82,6 +82,21 @@ exports.Twin = class { map = common; async put(key) { await gate("twins"); this.
 	expectWrites(second, "OK…", "6")
 }
 
+func TestNodeJSMethodFailsIfItEnqueuesInAnEndedMethod(t *testing.T) {
+	p := newNodePool(t, nodeQueue+`const send = elasticcode.task({ name: "mail.send", run() {} })
+exports.Box = class {
+  consume(name) { gate(name).then(drain) }
+  ship(name, binds) { const job = () => { send.enqueue() }; gate(name).open(); return queued(binds ? bindCall(job) : job) }
+}`)
+	p.call("Box.consume", `"a"`, `"unbound"`)
+	expectEnd(p.start("Box.ship", `"b"`, `"unbound"`, "false"), "EXCEPTION Error: cannot change the actor: the method has already ended…")
+	if got := p.warnings(); len(got) != 1 || !strings.Contains(got[0], "bindCall()") {
+		t.Errorf("got the warnings %q, want one that names bindCall()", got)
+	}
+	p.call("Box.consume", `"a"`, `"bound"`)
+	expectEnd(p.start("Box.ship", `"b"`, `"bound"`, "true"), "OK null 1:mail.send…")
+}
+
 func TestNodeJSBoundFunctionRunsInItsCall(t *testing.T) {
 	p := newNodePool(t, nodeQueue+`const tenant = new (require("async_hooks").AsyncLocalStorage)(), outside = bindCall(drain) === drain
 exports.shape = () => { const bound = bindCall(function sum(a, b) { return this.n + a + b }); return [outside, bound.name, bound.length, bound.call({ n: 1 }, 2, 3)] }

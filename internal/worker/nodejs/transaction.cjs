@@ -142,6 +142,13 @@ class Transaction {
     throw new Error("the method will start again when the actor's earlier methods have committed");
   }
 
+  /** Throws if the method shares its process and has ended. */
+  checkEnded() {
+    if (!this.ownership || !this.closed) return;
+    this.ownership.check(USES_TRANSACTION);
+    throw new Error(ENDED);
+  }
+
   checkChange() {
     if (this.closed) throw new Error(ENDED);
     if (this.constructing) throw new BadResult("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method");
