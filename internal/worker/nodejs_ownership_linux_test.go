@@ -87,6 +87,11 @@ func TestNodeJSMethodFailsIfItEnqueuesInAnEndedMethod(t *testing.T) {
 exports.Box = class {
   consume(name) { gate(name).then(drain) }
   ship(name, binds) { const job = () => { send.enqueue() }; gate(name).open(); return queued(binds ? bindCall(job) : job) }
+  reply(name) {
+    const to = name === "socket" ? send : elasticcode.connect().call("01a2d559-211b-7001-a2be-c539a75c0000")
+    gate(name).open()
+    return queued(() => { to[name === "socket" ? "answer" : name]("paid", "yes", { tags: {} }) })
+  }
 }`)
 	p.call("Box.consume", `"a"`, `"unbound"`)
 	expectEnd(p.start("Box.ship", `"b"`, `"unbound"`, "false"), "EXCEPTION Error: cannot change the actor: the method has already ended…")
@@ -95,6 +100,10 @@ exports.Box = class {
 	}
 	p.call("Box.consume", `"a"`, `"bound"`)
 	expectEnd(p.start("Box.ship", `"b"`, `"bound"`, "true"), "OK null 1:mail.send…")
+	for _, name := range []string{`"answer"`, `"refuse"`, `"ask"`, `"socket"`} {
+		p.call("Box.consume", `"a"`, name)
+		expectEnd(p.start("Box.reply", `"b"`, name), "EXCEPTION Error: cannot change the actor: the method has already ended…")
+	}
 }
 
 func TestNodeJSBoundFunctionRunsInItsCall(t *testing.T) {

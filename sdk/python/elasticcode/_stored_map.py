@@ -35,7 +35,8 @@ class StoredMap(Generic[K, V]):
         running = _scope.current.get()
         if not self._name or running is None:
             raise Refused(
-                "a StoredMap works only in a method of an @actor, on its thread or through asyncio.to_thread, and must be declared in the class body, as in `scores: StoredMap[str, int]`"
+                "a StoredMap works only in a method of an @actor, on its thread or through asyncio.to_thread or bind_call, "
+                "and must be declared in the class body, as in `scores: StoredMap[str, int]`"
             )
         return running.open_map(self._name, setting)
 

@@ -143,7 +143,7 @@ class Transaction:
 
     def check_change(self) -> None:
         if self.ended:
-            raise Rejected("the actor's method has already returned, so this change can no longer be saved")
+            raise Rejected("the actor's method has already returned, so this change can no longer be saved; wrap a queued callback with bind_call")
         if self.constructing:
             raise Rejected("an actor's constructor runs each time the actor is loaded, so it cannot submit calls, set reminders or delete state; do that in a method")
 
