@@ -59,7 +59,7 @@ type Group struct {
 	store       *Store
 	logger      *slog.Logger
 	logless     bool // an offline replica, whose state can be ahead of its empty log
-	salvaged    bool // it opens although it is marked as diverged
+	salvaged    bool // it opens although it is marked as diverged, or its log has lost its end
 
 	guard     *guard
 	state     *state

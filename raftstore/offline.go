@@ -42,7 +42,7 @@ func (s *Store) Blank(id messages.GroupID, incarnation uint64, m Machine) (*Offl
 // log may be uncommitted.
 func (s *Store) Remains(r Replica) (*Offline, error) { return s.offline(r.ID, r.Incarnation, nil) }
 
-// Salvage is like Remains, but also opens a replica that is marked as diverged.
+// Salvage is like Remains, but also opens a replica that is marked as diverged, or whose log has lost its end.
 func (s *Store) Salvage(r Replica) (*Offline, error) {
 	return s.openOffline(&Group{id: r.ID, incarnation: r.Incarnation, salvaged: true}, nil)
 }

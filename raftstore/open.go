@@ -133,6 +133,9 @@ func (g *Group) openState(m Machine) error {
 	if err := mark.check(g.store.identity, at); err != nil {
 		return err
 	}
+	if g.salvaged {
+		g.guard.mark.value = 0
+	}
 	if err := g.guard.reconcile(mark); err != nil {
 		return err
 	}
@@ -140,14 +143,14 @@ func (g *Group) openState(m Machine) error {
 	if err != nil {
 		return err
 	}
-	if err := checkApplied(max(last, mark.index), at.applied); err != nil && !g.logless {
+	if err := checkApplied(max(last, mark.index), at.applied); err != nil && !g.logless && !g.salvaged {
 		return err
 	}
 	reached, err := readEnd(g.dir)
 	if err != nil {
 		return err
 	}
-	if err := checkReached(max(last, mark.index), reached); err != nil {
+	if err := checkReached(max(last, mark.index), reached); err != nil && !g.salvaged {
 		return err
 	}
 	floor, err := openFloor(g.guard.stable)

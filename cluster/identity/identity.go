@@ -135,7 +135,7 @@ func Hold(path string) (Identity, *os.File, error) {
 	const op = "read data directory"
 	i, err := Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return i, nil, messages.Errorf(messages.NotFound, op, path, "no node has stored its data here; check the path")
+		return i, nil, messages.Errorf(messages.NotFound, op, path, "no node has stored its data here, or the file identity is missing; check the path")
 	}
 	if err != nil {
 		return i, nil, err

@@ -35,6 +35,7 @@ var printers = map[string][]string{
 	"cmd/flowcli/commands/workflow/":           {"flowcli workflow"},
 	"internal/api/letters/":                    {"flowcli dead"},
 	"internal/api/tasks/rerun":                 {"flowcli rerun"},
+	"internal/archive/restore/copies":          {"flow-node recover"},
 	"internal/archive/restore/recover":         {"flow-node recover"},
 	"internal/code/installed":                  {"flow-node worker"},
 	"internal/node/config/external":            {"flow-node worker"},

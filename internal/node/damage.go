@@ -188,7 +188,8 @@ func (n *Node) afterStop(ctx context.Context, err error) error {
 		if c.Cause == repair.LostSecret {
 			return fmt.Errorf("%w. Put the file back from a copy. If there is none, restore a backup with `flow-node restore`. Or delete the file, start the node with a new --network-secret, and set the stored secrets again", err)
 		}
-		return fmt.Errorf("%w. To recover a single node, move %s aside and restore a backup with `flow-node restore`. If the node belongs to a cluster, run `%s`, and start it again",
+		return fmt.Errorf("%w. To recover a single node, put the file back, or move %[2]s aside and restore a backup with `flow-node restore`. "+
+			"Without a backup, `flow-node recover --data %[2]s --use-damaged` shows what can be saved. If the node belongs to a cluster, run `%[3]s`, and start it again",
 			err, dir, repair.Command(dir, "INVITE"))
 	}
 	if n.stuck || ctx.Err() != nil {

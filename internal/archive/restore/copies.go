@@ -54,7 +54,7 @@ func (c *replicaCopy) read(replica *raftstore.Offline) (err error) {
 	if err != nil || c.damage != nil && c.index == 0 { // a missing replica opens as an empty one
 		return errors.Join(err, replica.Close())
 	}
-	c.replica = replica
+	c.replica, c.index = replica, max(c.index, replica.Applied()) // the state can be ahead of a damaged log
 	return nil
 }
 

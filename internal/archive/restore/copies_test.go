@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -61,6 +62,26 @@ func TestRecoverySkipsACopyWithADamagedFile(t *testing.T) {
 	}
 	if named == 0 {
 		t.Error("no recovery named a damaged copy")
+	}
+}
+
+func TestRecoveryUsesALogWithoutItsEndOnlyOnRequest(t *testing.T) {
+	dir := stoppedNode(t, func(w *world) { w.enqueue("two") })
+	segments, _ := filepath.Glob(dir + "/groups/1-1/wal/*.wal")
+	data, err := os.ReadFile(segments[0])
+	if err == nil {
+		data[len(bytes.TrimRight(data, "\x00"))-20] ^= 1
+		err = os.WriteFile(segments[0], data, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Recover(Survivors{Dir: dir}); err == nil || !strings.Contains(err.Error(), "--use-damaged") {
+		t.Errorf("without the flag: %v", err)
+	}
+	// The state has applied the lost entry.
+	if r, err := Recover(Survivors{Dir: dir, UseDamaged: true, Do: true}); err != nil || r.Calls.Total != 2 || r.Groups[1].Whole() {
+		t.Errorf("with the flag: %+v, %v", r, err)
 	}
 }
 
