@@ -184,6 +184,11 @@ func (t *transport) awaitContact(heard <-chan struct{}) {
 // A follower that cannot be reached is waited for, as by AppendEntries, and sent the
 // snapshot then: raft would not try again for as long as it had waited in all.
 func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	// Raft's replication can outlive the leadership. The new leader searches a follower's log only backward,
+	// so it would never find the end of a snapshot with its own entries.
+	if req.LastLogTerm > req.Term {
+		return raft.ErrLeadershipLost
+	}
 	heard := t.peers.next(id)
 	c, err := t.dial(to)
 	if err != nil {

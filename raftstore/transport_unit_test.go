@@ -246,3 +246,10 @@ func TestOnlyAnAbnormalDisconnectIsLogged(t *testing.T) {
 		wantText(t, e.log.take(), "malformed")
 	})
 }
+
+func TestAFormerLeaderSendsNoSnapshotOfALaterTerm(t *testing.T) {
+	request := &raft.InstallSnapshotRequest{Term: 5, LastLogTerm: 6}
+	if err := new(transport).InstallSnapshot("b/1", "b", request, new(raft.InstallSnapshotResponse), nil); !errors.Is(err, raft.ErrLeadershipLost) {
+		t.Errorf("got %v", err)
+	}
+}
