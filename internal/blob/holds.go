@@ -71,7 +71,7 @@ func (s *Store) promote(r messages.Reference) (moved bool, err error) {
 	defer s.mu.Unlock()
 	if err != nil {
 		s.remove(r.Hash) // a second sync could succeed although the data is lost
-	} else if err = os.Rename(s.path(cacheDir, r.Hash), s.path(heldDir, r.Hash)); err == nil {
+	} else if err = s.inFolders(func() error { return os.Rename(s.path(cacheDir, r.Hash), s.path(heldDir, r.Hash)) }); err == nil {
 		f.dir = heldDir
 	}
 	return err == nil, err

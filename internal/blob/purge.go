@@ -35,5 +35,7 @@ func (s *Store) Purge(hashes map[Hash]bool) (err error) {
 		}
 		s.mu.Unlock()
 	}
-	return errors.Join(err, syncPath(filepath.Join(s.config.Dir, cacheDir)), syncPath(filepath.Join(s.config.Dir, heldDir)))
+	return errors.Join(err, s.inFolders(func() error {
+		return errors.Join(syncPath(filepath.Join(s.config.Dir, cacheDir)), syncPath(filepath.Join(s.config.Dir, heldDir)))
+	}))
 }

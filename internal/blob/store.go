@@ -100,6 +100,23 @@ func Open(config Config) (*Store, error) {
 	return s, nil
 }
 
+// inFolders runs an operation. If a folder was deleted from outside, it creates the folder and tries again.
+func (s *Store) inFolders(do func() error) error {
+	if err := do(); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	dir := s.config.Dir
+	for _, path := range []string{dir, filepath.Join(dir, cacheDir), filepath.Join(dir, heldDir)} {
+		if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	if err := errors.Join(syncPath(dir), syncPath(filepath.Dir(dir))); err != nil {
+		return err
+	}
+	return do()
+}
+
 func (s *Store) path(dir string, h Hash) string {
 	return filepath.Join(s.config.Dir, dir, hex.EncodeToString(h[:]))
 }

@@ -105,3 +105,15 @@ func TestUnchangedFileIsNotHashedAgain(t *testing.T) {
 		t.Errorf("verified at %v: %v", got, err)
 	}
 }
+
+func TestDeletedFoldersAreCreatedAgain(t *testing.T) {
+	for _, folder := range []string{cacheDir, heldDir, ""} {
+		dir := filepath.Join(t.TempDir(), Dir)
+		s := open(t, dir, 100)
+		put(t, s, "again", 1)
+		os.RemoveAll(filepath.Join(dir, folder))
+		if r := put(t, s, "again", 1); !open(t, dir, 100).Has(r) {
+			t.Errorf("without the folder %q, a blob is not stored", folder)
+		}
+	}
+}

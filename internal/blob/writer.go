@@ -36,7 +36,11 @@ type Writer struct {
 
 // Create starts a new blob. The caller must call Commit or Abort.
 func (s *Store) Create() (*Writer, error) {
-	f, err := os.CreateTemp(filepath.Join(s.config.Dir, cacheDir), "new-")
+	var f *os.File
+	err := s.inFolders(func() (err error) {
+		f, err = os.CreateTemp(filepath.Join(s.config.Dir, cacheDir), "new-")
+		return err
+	})
 	if err != nil {
 		return nil, diskError(err)
 	}

@@ -30,6 +30,7 @@ var pinned = []struct {
 	{"", "3,killed,wal,given,groups/N-N/kind,flip,start,follower+leader,running,advice", ""},
 	{plant.LogEndIgnored, "1,killed,wal,default,groups/N-N/wal/N-N.wal,flip,end,founder,stopped,restart", `acknowledged data is wrong`},
 	{plant.ServesWhileForming, "3,forming,wal,given,groups,remove,,founder,stopped,restart", `for the intact quorum to serve`},
+	{"", "3,killed,wal,given,blobs/held,remove,,follower,running,advice", ""},
 	{"", "1,snapshotted,wal,given,identity,older,,founder,stopped,restart", ""},
 }
 
