@@ -190,6 +190,8 @@ func (r *trial) awaitRecovery() {
 		err := r.whole()
 		for _, v := range r.victims {
 			switch {
+			case v.exited() && strings.Contains(v.recentLog(), "restarts to repair itself; start it again"): // its store did not close
+				r.startVictim(v)
 			case v.verified && (v.exited() || v.lastEvent("node_parked") != ""):
 				r.t.Fatalf("%s cannot start, although its files had passed a check", v.Name)
 			case errors.Is(err, errCannotRun) && installedCode.MatchString(v.path+"/") && !v.undone:
