@@ -58,7 +58,14 @@ func saveAll(t *testing.T, layouts []layout) map[layout]*savedNetwork {
 	return networks
 }
 
-func (l layout) servers() int64 { return int64(l.size) }
+// servers returns a network's share of maxServers. The 25 groups of a large one elect no leaders if they
+// are short of CPU time, so it runs alone.
+func (l layout) servers() int64 {
+	if l.size > 3 {
+		return maxServers
+	}
+	return int64(l.size)
+}
 
 // runAll runs a subtest for each item. t.Parallel would limit them by the number of CPUs.
 func runAll[T interface{ servers() int64 }](t *testing.T, items []T, run func(*testing.T, T)) {
