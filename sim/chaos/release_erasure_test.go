@@ -33,7 +33,11 @@ func TestDataOfAReleaseIsErasedFromItsFiles(t *testing.T) {
 			l.must(Poll(ctx, "the purge", func() bool {
 				return strings.HasSuffix(strings.ToLower(decoded(t, []byte(l.cli("-o", "jsonl", "ls", "erasures")))["state"].(string)), "purged")
 			}))
-			if found, err := residue.Scan(node.Data, markers...); err != nil || len(found) != 1 || found[kept] == nil {
+			found, err := residue.Scan(node.Data, markers...)
+			if files := found["weekly"]; len(files) == 1 && strings.HasSuffix(files[0], "elasticcode/_testing/_cron.py") {
+				delete(found, "weekly") // the Python package's source has the schedule @weekly
+			}
+			if err != nil || len(found) != 1 || found[kept] == nil {
 				t.Errorf("after the purge: %v, %v", found, err)
 			}
 			node.Kill()

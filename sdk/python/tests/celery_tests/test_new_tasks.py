@@ -143,7 +143,8 @@ class NewTasks(unittest.TestCase):
         third = Release("store", "v3", celery_tasks("old", "new", "late", "later"))
         task_id = third.run("print(later.delay(4).id)")[0]
         running.node.flowcli("update", "processor", "store", "--wait-for-code", "1ms")
-        (letter,) = until(lambda: ask("Tasks/ListDead", socket="celery.store.later").get("letters"))
+        (letter,) = until(lambda: ask("Tasks/ListDead").get("letters"))  # until then, the removed socket's name can be unknown
+        self.assertEqual(ask("Tasks/ListDead", socket="celery.store.later")["letters"], [letter])
         self.assertIn("--wait-for-code", str(letter))
         self.assertIn("waited too long", third.error_of("later.delay(5)"))
         third.start()
