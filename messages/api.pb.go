@@ -940,7 +940,9 @@ type Question struct {
 	// The event's input as JSON, or `null` if there was no input. Empty if the value was omitted.
 	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
 	// The size of the JSON value in bytes.
-	Size          uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	Size uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	// The JSON Schema of the answer, if a durable function has declared its type.
+	Schema        string `protobuf:"bytes,3,opt,name=schema,proto3" json:"schema,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -987,6 +989,13 @@ func (x *Question) GetSize() uint64 {
 		return x.Size
 	}
 	return 0
+}
+
+func (x *Question) GetSchema() string {
+	if x != nil {
+		return x.Schema
+	}
+	return ""
 }
 
 type MembersRequest struct {
@@ -2205,7 +2214,10 @@ type MetricSeries struct {
 	Running int64 `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
 	// The metrics of a durable function's steps, with the longest total duration first. Set only if the
 	// request sets `steps`.
-	Steps         []*StepMetrics `protobuf:"bytes,680,rep,name=steps,proto3" json:"steps,omitempty"`
+	Steps []*StepMetrics `protobuf:"bytes,680,rep,name=steps,proto3" json:"steps,omitempty"`
+	// Like `steps`, but for a durable function's child calls, by socket or workflow name. Empty below
+	// feature level 14.
+	Children      []*StepMetrics `protobuf:"bytes,790,rep,name=children,proto3" json:"children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2278,6 +2290,13 @@ func (x *MetricSeries) GetRunning() int64 {
 func (x *MetricSeries) GetSteps() []*StepMetrics {
 	if x != nil {
 		return x.Steps
+	}
+	return nil
+}
+
+func (x *MetricSeries) GetChildren() []*StepMetrics {
+	if x != nil {
+		return x.Children
 	}
 	return nil
 }
@@ -8541,6 +8560,9 @@ type CallInfo struct {
 	// What the call is waiting for.
 	Waiting   string     `protobuf:"bytes,18,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Arguments *Arguments `protobuf:"bytes,19,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	// The start of the arguments, as one line for people to read. Set only if a request for a list sets
+	// `inputs`.
+	Input string `protobuf:"bytes,790,opt,name=input,proto3" json:"input,omitempty"`
 	// The output that the function printed.
 	Log string `protobuf:"bytes,20,opt,name=log,proto3" json:"log,omitempty"`
 	// The commit of the code that ran.
@@ -8802,6 +8824,13 @@ func (x *CallInfo) GetArguments() *Arguments {
 		return x.Arguments
 	}
 	return nil
+}
+
+func (x *CallInfo) GetInput() string {
+	if x != nil {
+		return x.Input
+	}
+	return ""
 }
 
 func (x *CallInfo) GetLog() string {
@@ -9876,6 +9905,8 @@ type ListCallsRequest struct {
 	PageToken string `protobuf:"bytes,8,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If true, includes results.
 	Results bool `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`
+	// If true, includes each call's `input`.
+	Inputs bool `protobuf:"varint,790,opt,name=inputs,proto3" json:"inputs,omitempty"`
 	// The positions of earlier writes. If set, the list includes the effects of those writes.
 	After []*Position `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
 	// If true, lists only workflows instead of a socket's calls.
@@ -10004,6 +10035,13 @@ func (x *ListCallsRequest) GetPageToken() string {
 func (x *ListCallsRequest) GetResults() bool {
 	if x != nil {
 		return x.Results
+	}
+	return false
+}
+
+func (x *ListCallsRequest) GetInputs() bool {
+	if x != nil {
+		return x.Inputs
 	}
 	return false
 }
@@ -10303,6 +10341,8 @@ type FindCallsRequest struct {
 	Tracking string `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"`
 	// The page size. The default is 10 and the maximum is 100.
 	Rows int32 `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
+	// If true, includes each call's `input`.
+	Inputs bool `protobuf:"varint,790,opt,name=inputs,proto3" json:"inputs,omitempty"`
 	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken string `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Looks up the calls submitted with this idempotency key, without a scan. All other fields are
@@ -10411,6 +10451,13 @@ func (x *FindCallsRequest) GetRows() int32 {
 		return x.Rows
 	}
 	return 0
+}
+
+func (x *FindCallsRequest) GetInputs() bool {
+	if x != nil {
+		return x.Inputs
+	}
+	return false
 }
 
 func (x *FindCallsRequest) GetPageToken() string {
@@ -14215,7 +14262,9 @@ type LogsRequest struct {
 	// The call's ID.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The attempt number. If 0, returns all retained attempts.
-	Attempt       uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// If true, also marks the records that logging libraries have printed as JSON or text.
+	Parse         bool `protobuf:"varint,790,opt,name=parse,proto3" json:"parse,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14262,6 +14311,13 @@ func (x *LogsRequest) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *LogsRequest) GetParse() bool {
+	if x != nil {
+		return x.Parse
+	}
+	return false
 }
 
 type LogsResponse struct {
@@ -14385,14 +14441,17 @@ type LogMark struct {
 	Offset uint32 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
 	// The record's length in bytes, including its final newline.
 	Length uint32 `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"`
-	// When the record was created, in Unix microseconds by the worker's clock.
+	// When the record was created, in Unix microseconds by the worker's clock. 0 if a parsed record has
+	// no time, or no time zone.
 	Time int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
-	// `DEBUG`, `INFO`, `WARNING`, `ERROR` or `CRITICAL`.
+	// `DEBUG`, `INFO`, `WARNING`, `ERROR` or `CRITICAL`. Empty if a parsed record has no level.
 	Level string `protobuf:"bytes,4,opt,name=level,proto3" json:"level,omitempty"`
 	// The name of the Python logger. Empty for Node.js.
 	Logger string `protobuf:"bytes,5,opt,name=logger,proto3" json:"logger,omitempty"`
 	// The record's extra fields as a JSON object, or empty.
-	Fields        string `protobuf:"bytes,6,opt,name=fields,proto3" json:"fields,omitempty"`
+	Fields string `protobuf:"bytes,6,opt,name=fields,proto3" json:"fields,omitempty"`
+	// The message of a record whose text is JSON or logfmt. Set only if the request sets `parse`.
+	Message       *string `protobuf:"bytes,7,opt,name=message,proto3,oneof" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14469,12 +14528,21 @@ func (x *LogMark) GetFields() string {
 	return ""
 }
 
+func (x *LogMark) GetMessage() string {
+	if x != nil && x.Message != nil {
+		return *x.Message
+	}
+	return ""
+}
+
 type FollowRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call's ID.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The attempt number. If 0, follows all attempts, including earlier ones that are still retained.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// If true, also marks the records that logging libraries have printed as JSON or text.
+	Parse bool `protobuf:"varint,790,opt,name=parse,proto3" json:"parse,omitempty"`
 	// Resumes after this position. If unset, streams from the beginning.
 	After         *LogPlace `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -14523,6 +14591,13 @@ func (x *FollowRequest) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *FollowRequest) GetParse() bool {
+	if x != nil {
+		return x.Parse
+	}
+	return false
 }
 
 func (x *FollowRequest) GetAfter() *LogPlace {
@@ -20541,10 +20616,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05event\x18\x02 \x01(\tR\x05event\x12\x12\n" +
 	"\x04path\x18\x03 \x01(\tR\x04path\x12\x1d\n" +
 	"\n" +
-	"small_only\x18\x04 \x01(\bR\tsmallOnly\"4\n" +
+	"small_only\x18\x04 \x01(\bR\tsmallOnly\"L\n" +
 	"\bQuestion\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\x04R\x04size\"P\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x16\n" +
+	"\x06schema\x18\x03 \x01(\tR\x06schema\"P\n" +
 	"\x0eMembersRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\fR\x05known\x12\x18\n" +
@@ -20652,14 +20728,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\x05R\x04step\x12%\n" +
-	"\x0erecorded_since\x18\x05 \x01(\x03R\rrecordedSince\"\xe3\x01\n" +
+	"\x0erecorded_since\x18\x05 \x01(\x03R\rrecordedSince\"\x96\x02\n" +
 	"\fMetricSeries\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12,\n" +
 	"\x06points\x18\x02 \x03(\v2\x14.flow.v1.MetricPointR\x06points\x12.\n" +
 	"\asummary\x18\x03 \x01(\v2\x14.flow.v1.MetricPointR\asummary\x12\x16\n" +
 	"\x06queued\x18\x04 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\x05 \x01(\x03R\arunning\x12+\n" +
-	"\x05steps\x18\xa8\x05 \x03(\v2\x14.flow.v1.StepMetricsR\x05steps\"Q\n" +
+	"\x05steps\x18\xa8\x05 \x03(\v2\x14.flow.v1.StepMetricsR\x05steps\x121\n" +
+	"\bchildren\x18\x96\x06 \x03(\v2\x14.flow.v1.StepMetricsR\bchildren\"Q\n" +
 	"\vStepMetrics\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
 	"\asummary\x18\x02 \x01(\v2\x14.flow.v1.MetricPointR\asummary\"\x84\x02\n" +
@@ -21170,7 +21247,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xdb\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xf2\r\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -21195,7 +21272,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05error\x18\x10 \x01(\v2\x10.flow.v1.FailureR\x05error\x12&\n" +
 	"\x06events\x18\x11 \x03(\v2\x0e.flow.v1.EventR\x06events\x12\x18\n" +
 	"\awaiting\x18\x12 \x01(\tR\awaiting\x120\n" +
-	"\targuments\x18\x13 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x10\n" +
+	"\targuments\x18\x13 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x15\n" +
+	"\x05input\x18\x96\x06 \x01(\tR\x05input\x12\x10\n" +
 	"\x03log\x18\x14 \x01(\tR\x03log\x12\x16\n" +
 	"\x06commit\x18\x15 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04node\x18\x16 \x01(\tR\x04node\x12\x1a\n" +
@@ -21295,7 +21373,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xf5\x04\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\x8e\x05\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -21308,7 +21386,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04page\x18\a \x01(\x05R\x04page\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\b \x01(\tR\tpageToken\x12\x18\n" +
-	"\aresults\x18\t \x01(\bR\aresults\x12'\n" +
+	"\aresults\x18\t \x01(\bR\aresults\x12\x17\n" +
+	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12'\n" +
 	"\x05after\x18\n" +
 	" \x03(\v2\x11.flow.v1.PositionR\x05after\x12\x1c\n" +
 	"\tworkflows\x18\v \x01(\bR\tworkflows\x12$\n" +
@@ -21336,7 +21415,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\x90\x03\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xa9\x03\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -21348,7 +21427,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"unfinished\x18\a \x01(\bR\n" +
 	"unfinished\x12\x1a\n" +
 	"\btracking\x18\b \x01(\tR\btracking\x12\x12\n" +
-	"\x04rows\x18\t \x01(\x05R\x04rows\x12\x1d\n" +
+	"\x04rows\x18\t \x01(\x05R\x04rows\x12\x17\n" +
+	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\n" +
 	" \x01(\tR\tpageToken\x12\x10\n" +
@@ -21690,10 +21770,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aoutcome\x18\v \x01(\tR\aoutcome\x12\x18\n" +
 	"\amessage\x18\f \x01(\tR\amessage\x12\x18\n" +
 	"\adropped\x18\r \x01(\x03R\adropped\x12\x12\n" +
-	"\x04node\x18\x0e \x01(\tR\x04node\"7\n" +
+	"\x04node\x18\x0e \x01(\tR\x04node\"N\n" +
 	"\vLogsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"^\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x15\n" +
+	"\x05parse\x18\x96\x06 \x01(\bR\x05parse\"^\n" +
 	"\fLogsResponse\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12'\n" +
 	"\x04logs\x18\x02 \x03(\v2\x13.flow.v1.AttemptLogR\x04logs\"b\n" +
@@ -21701,17 +21782,21 @@ const file_messages_api_proto_rawDesc = "" +
 	"AttemptLog\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12&\n" +
-	"\x05marks\x18\x03 \x03(\v2\x10.flow.v1.LogMarkR\x05marks\"\x93\x01\n" +
+	"\x05marks\x18\x03 \x03(\v2\x10.flow.v1.LogMarkR\x05marks\"\xbe\x01\n" +
 	"\aLogMark\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\rR\x06offset\x12\x16\n" +
 	"\x06length\x18\x02 \x01(\rR\x06length\x12\x12\n" +
 	"\x04time\x18\x03 \x01(\x03R\x04time\x12\x14\n" +
 	"\x05level\x18\x04 \x01(\tR\x05level\x12\x16\n" +
 	"\x06logger\x18\x05 \x01(\tR\x06logger\x12\x16\n" +
-	"\x06fields\x18\x06 \x01(\tR\x06fields\"b\n" +
+	"\x06fields\x18\x06 \x01(\tR\x06fields\x12\x1d\n" +
+	"\amessage\x18\a \x01(\tH\x00R\amessage\x88\x01\x01B\n" +
+	"\n" +
+	"\b_message\"y\n" +
 	"\rFollowRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\x12'\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x15\n" +
+	"\x05parse\x18\x96\x06 \x01(\bR\x05parse\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xca\x01\n" +
 	"\bLogPiece\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x12\n" +
@@ -22620,419 +22705,420 @@ var file_messages_api_proto_depIdxs = []int32{
 	31,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	31,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
 	30,  // 19: flow.v1.MetricSeries.steps:type_name -> flow.v1.StepMetrics
-	31,  // 20: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
-	32,  // 21: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	32,  // 22: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	36,  // 23: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	37,  // 24: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
-	35,  // 25: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
-	40,  // 26: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	56,  // 27: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	44,  // 28: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
-	45,  // 29: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	273, // 30: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	53,  // 31: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	40,  // 32: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	57,  // 33: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	274, // 34: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	275, // 35: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	64,  // 36: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	276, // 37: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	107, // 38: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	277, // 39: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	278, // 40: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	278, // 41: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	275, // 42: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	107, // 43: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	279, // 44: flow.v1.Recording.code:type_name -> flow.v1.Code
-	277, // 45: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	277, // 46: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	279, // 47: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	69,  // 48: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	280, // 49: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	268, // 50: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	281, // 51: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	72,  // 52: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	281, // 53: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	72,  // 54: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	78,  // 55: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	73,  // 56: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	75,  // 57: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	80,  // 58: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	282, // 59: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	72,  // 60: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	82,  // 61: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	84,  // 62: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	107, // 63: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	282, // 64: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	87,  // 65: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	72,  // 66: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	73,  // 67: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	88,  // 68: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	107, // 69: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	282, // 70: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	89,  // 71: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	91,  // 72: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	283, // 73: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	107, // 74: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	72,  // 75: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	99,  // 76: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	282, // 77: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	45,  // 78: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	104, // 79: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 80: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	106, // 81: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	282, // 82: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	284, // 83: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	285, // 84: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	286, // 85: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	72,  // 86: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	287, // 87: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	288, // 88: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	280, // 89: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	281, // 90: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	110, // 91: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	107, // 92: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	269, // 93: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	115, // 94: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	282, // 95: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	118, // 96: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	282, // 97: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	72,  // 98: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	122, // 99: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	107, // 100: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	72,  // 101: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	125, // 102: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	73,  // 103: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	107, // 104: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	107, // 105: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	289, // 106: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	290, // 107: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	289, // 108: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	290, // 109: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	290, // 110: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	72,  // 111: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	289, // 112: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	72,  // 113: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	289, // 114: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	289, // 115: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	90,  // 116: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	291, // 117: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	134, // 118: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	290, // 119: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	72,  // 120: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	289, // 121: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	72,  // 122: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	292, // 123: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	293, // 124: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	140, // 125: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	148, // 126: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	270, // 127: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	151, // 128: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	153, // 129: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	152, // 130: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	160, // 131: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	91,  // 132: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	294, // 133: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	289, // 134: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	158, // 135: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	295, // 136: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	296, // 137: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	156, // 138: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	157, // 139: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	297, // 140: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	107, // 141: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	165, // 142: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	166, // 143: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	169, // 144: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	169, // 145: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	107, // 146: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	166, // 147: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	72,  // 148: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	45,  // 149: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	174, // 150: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	175, // 151: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	107, // 152: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	165, // 153: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	64,  // 154: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	177, // 155: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	57,  // 156: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	298, // 157: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	299, // 158: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	199, // 159: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	200, // 160: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	200, // 161: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	290, // 162: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	300, // 163: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	211, // 164: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	212, // 165: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	271, // 166: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	213, // 167: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	218, // 168: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	232, // 169: flow.v1.History.rates:type_name -> flow.v1.Rates
-	221, // 170: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	72,  // 171: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	290, // 172: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	221, // 173: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	224, // 174: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	72,  // 175: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	290, // 176: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	225, // 177: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	230, // 178: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	231, // 179: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	272, // 180: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	235, // 181: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	238, // 182: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	301, // 183: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	242, // 184: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	302, // 185: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	303, // 186: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	304, // 187: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	254, // 188: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	256, // 189: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	294, // 190: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	259, // 191: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	259, // 192: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	259, // 193: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	73,  // 194: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	73,  // 195: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	75,  // 196: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	77,  // 197: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	81,  // 198: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	85,  // 199: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	88,  // 200: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	92,  // 201: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	93,  // 202: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	95,  // 203: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	121, // 204: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	124, // 205: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	127, // 206: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	96,  // 207: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	97,  // 208: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	100, // 209: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	108, // 210: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	233, // 211: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	111, // 212: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	112, // 213: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	113, // 214: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	116, // 215: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	119, // 216: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	101, // 217: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	102, // 218: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	159, // 219: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	161, // 220: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	163, // 221: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	167, // 222: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 223: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 224: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	129, // 225: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	130, // 226: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	131, // 227: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	132, // 228: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	135, // 229: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	132, // 230: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	137, // 231: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	138, // 232: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	141, // 233: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	143, // 234: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	144, // 235: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	145, // 236: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	146, // 237: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	149, // 238: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	154, // 239: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	209, // 240: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	214, // 241: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	216, // 242: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	236, // 243: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	239, // 244: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	240, // 245: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	251, // 246: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	243, // 247: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	245, // 248: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	247, // 249: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	249, // 250: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	253, // 251: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	257, // 252: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	170, // 253: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	179, // 254: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	172, // 255: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	176, // 256: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	180, // 257: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	181, // 258: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	182, // 259: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	183, // 260: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	184, // 261: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	186, // 262: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	188, // 263: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	190, // 264: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	192, // 265: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	193, // 266: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	195, // 267: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	205, // 268: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	207, // 269: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	201, // 270: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	203, // 271: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	197, // 272: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 273: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 274: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 275: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 276: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 277: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 278: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	12,  // 279: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 280: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	73,  // 281: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 282: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 283: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 284: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	38,  // 285: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	41,  // 286: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	42,  // 287: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	46,  // 288: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	47,  // 289: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	49,  // 290: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	50,  // 291: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	51,  // 292: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	54,  // 293: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	55,  // 294: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	58,  // 295: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	59,  // 296: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	60,  // 297: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	62,  // 298: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	65,  // 299: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	67,  // 300: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	70,  // 301: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	27,  // 302: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	27,  // 303: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	33,  // 304: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	22,  // 305: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	226, // 306: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	228, // 307: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	219, // 308: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	222, // 309: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	222, // 310: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	107, // 311: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	74,  // 312: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	76,  // 313: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	79,  // 314: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	83,  // 315: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	86,  // 316: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	89,  // 317: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	107, // 318: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	94,  // 319: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	107, // 320: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	123, // 321: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	126, // 322: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	128, // 323: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	107, // 324: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	98,  // 325: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	105, // 326: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	109, // 327: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	234, // 328: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	110, // 329: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	110, // 330: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	114, // 331: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	117, // 332: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	120, // 333: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	104, // 334: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	103, // 335: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	160, // 336: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	162, // 337: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	164, // 338: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	168, // 339: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 340: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 341: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	133, // 342: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	133, // 343: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	133, // 344: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	133, // 345: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	136, // 346: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	133, // 347: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	133, // 348: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	139, // 349: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	142, // 350: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	148, // 351: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	148, // 352: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	148, // 353: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	147, // 354: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	150, // 355: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	155, // 356: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	210, // 357: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	215, // 358: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	217, // 359: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	237, // 360: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	133, // 361: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	241, // 362: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	252, // 363: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	244, // 364: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	246, // 365: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	248, // 366: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	250, // 367: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	148, // 368: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	258, // 369: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	171, // 370: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	133, // 371: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	173, // 372: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	178, // 373: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	133, // 374: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	133, // 375: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	133, // 376: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	187, // 377: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	185, // 378: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	187, // 379: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	189, // 380: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	191, // 381: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	187, // 382: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	194, // 383: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	196, // 384: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	206, // 385: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	208, // 386: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	202, // 387: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	204, // 388: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	198, // 389: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	74,  // 390: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	107, // 391: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	107, // 392: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	107, // 393: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	74,  // 394: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 395: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	13,  // 396: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 397: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 398: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 399: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 400: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 401: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	39,  // 402: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	40,  // 403: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	43,  // 404: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	43,  // 405: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	48,  // 406: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	56,  // 407: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	305, // 408: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	52,  // 409: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	56,  // 410: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	56,  // 411: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	64,  // 412: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	64,  // 413: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	61,  // 414: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	63,  // 415: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	66,  // 416: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	68,  // 417: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	71,  // 418: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	28,  // 419: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	28,  // 420: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	34,  // 421: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	23,  // 422: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	227, // 423: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	229, // 424: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	220, // 425: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	223, // 426: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	223, // 427: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	311, // [311:428] is the sub-list for method output_type
-	194, // [194:311] is the sub-list for method input_type
-	194, // [194:194] is the sub-list for extension type_name
-	194, // [194:194] is the sub-list for extension extendee
-	0,   // [0:194] is the sub-list for field type_name
+	30,  // 20: flow.v1.MetricSeries.children:type_name -> flow.v1.StepMetrics
+	31,  // 21: flow.v1.StepMetrics.summary:type_name -> flow.v1.MetricPoint
+	32,  // 22: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	32,  // 23: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	36,  // 24: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	37,  // 25: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
+	35,  // 26: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
+	40,  // 27: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	56,  // 28: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	44,  // 29: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	45,  // 30: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	273, // 31: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	53,  // 32: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	40,  // 33: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	57,  // 34: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	274, // 35: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	275, // 36: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	64,  // 37: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	276, // 38: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	107, // 39: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	277, // 40: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	278, // 41: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	278, // 42: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	275, // 43: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	107, // 44: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	279, // 45: flow.v1.Recording.code:type_name -> flow.v1.Code
+	277, // 46: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	277, // 47: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	279, // 48: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	69,  // 49: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	280, // 50: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	268, // 51: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	281, // 52: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	72,  // 53: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	281, // 54: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	72,  // 55: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	78,  // 56: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	73,  // 57: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	75,  // 58: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	80,  // 59: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	282, // 60: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	72,  // 61: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	82,  // 62: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	84,  // 63: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	107, // 64: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	282, // 65: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	87,  // 66: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	72,  // 67: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	73,  // 68: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	88,  // 69: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	107, // 70: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	282, // 71: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	89,  // 72: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	91,  // 73: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	283, // 74: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	107, // 75: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	72,  // 76: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	99,  // 77: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	282, // 78: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	45,  // 79: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	104, // 80: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 81: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	106, // 82: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	282, // 83: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	284, // 84: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	285, // 85: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	286, // 86: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	72,  // 87: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	287, // 88: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	288, // 89: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	280, // 90: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	281, // 91: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	110, // 92: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	107, // 93: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	269, // 94: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	115, // 95: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	282, // 96: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	118, // 97: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	282, // 98: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	72,  // 99: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	122, // 100: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	107, // 101: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	72,  // 102: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	125, // 103: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	73,  // 104: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	107, // 105: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	107, // 106: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	289, // 107: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	290, // 108: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	289, // 109: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	290, // 110: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	290, // 111: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	72,  // 112: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	289, // 113: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	72,  // 114: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	289, // 115: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	289, // 116: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	90,  // 117: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	291, // 118: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	134, // 119: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	290, // 120: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	72,  // 121: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	289, // 122: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	72,  // 123: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	292, // 124: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	293, // 125: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	140, // 126: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	148, // 127: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	270, // 128: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	151, // 129: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	153, // 130: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	152, // 131: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	160, // 132: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	91,  // 133: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	294, // 134: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	289, // 135: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	158, // 136: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	295, // 137: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	296, // 138: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	156, // 139: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	157, // 140: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	297, // 141: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	107, // 142: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	165, // 143: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	166, // 144: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	169, // 145: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	169, // 146: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	107, // 147: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	166, // 148: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	72,  // 149: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	45,  // 150: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	174, // 151: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	175, // 152: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	107, // 153: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	165, // 154: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	64,  // 155: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	177, // 156: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	57,  // 157: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	298, // 158: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	299, // 159: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	199, // 160: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	200, // 161: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	200, // 162: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	290, // 163: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	300, // 164: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	211, // 165: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	212, // 166: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	271, // 167: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	213, // 168: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	218, // 169: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	232, // 170: flow.v1.History.rates:type_name -> flow.v1.Rates
+	221, // 171: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	72,  // 172: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	290, // 173: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	221, // 174: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	224, // 175: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	72,  // 176: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	290, // 177: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	225, // 178: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	230, // 179: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	231, // 180: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	272, // 181: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	235, // 182: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	238, // 183: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	301, // 184: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	242, // 185: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	302, // 186: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	303, // 187: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	304, // 188: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	254, // 189: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	256, // 190: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	294, // 191: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	259, // 192: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	259, // 193: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	259, // 194: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	73,  // 195: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	73,  // 196: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	75,  // 197: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	77,  // 198: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	81,  // 199: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	85,  // 200: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	88,  // 201: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	92,  // 202: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	93,  // 203: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	95,  // 204: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	121, // 205: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	124, // 206: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	127, // 207: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	96,  // 208: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	97,  // 209: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	100, // 210: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	108, // 211: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	233, // 212: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	111, // 213: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	112, // 214: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	113, // 215: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	116, // 216: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	119, // 217: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	101, // 218: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	102, // 219: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	159, // 220: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	161, // 221: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	163, // 222: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	167, // 223: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 224: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 225: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	129, // 226: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	130, // 227: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	131, // 228: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	132, // 229: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	135, // 230: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	132, // 231: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	137, // 232: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	138, // 233: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	141, // 234: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	143, // 235: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	144, // 236: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	145, // 237: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	146, // 238: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	149, // 239: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	154, // 240: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	209, // 241: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	214, // 242: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	216, // 243: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	236, // 244: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	239, // 245: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	240, // 246: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	251, // 247: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	243, // 248: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	245, // 249: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	247, // 250: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	249, // 251: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	253, // 252: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	257, // 253: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	170, // 254: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	179, // 255: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	172, // 256: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	176, // 257: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	180, // 258: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	181, // 259: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	182, // 260: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	183, // 261: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	184, // 262: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	186, // 263: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	188, // 264: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	190, // 265: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	192, // 266: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	193, // 267: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	195, // 268: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	205, // 269: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	207, // 270: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	201, // 271: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	203, // 272: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	197, // 273: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 274: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 275: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 276: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 277: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 278: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 279: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	12,  // 280: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 281: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	73,  // 282: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 283: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 284: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 285: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	38,  // 286: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	41,  // 287: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	42,  // 288: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	46,  // 289: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	47,  // 290: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	49,  // 291: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	50,  // 292: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	51,  // 293: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	54,  // 294: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	55,  // 295: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	58,  // 296: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	59,  // 297: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	60,  // 298: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	62,  // 299: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	65,  // 300: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	67,  // 301: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	70,  // 302: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	27,  // 303: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	27,  // 304: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	33,  // 305: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	22,  // 306: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	226, // 307: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	228, // 308: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	219, // 309: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	222, // 310: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	222, // 311: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	107, // 312: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	74,  // 313: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	76,  // 314: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	79,  // 315: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	83,  // 316: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	86,  // 317: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	89,  // 318: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	107, // 319: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	94,  // 320: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	107, // 321: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	123, // 322: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	126, // 323: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	128, // 324: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	107, // 325: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	98,  // 326: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	105, // 327: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	109, // 328: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	234, // 329: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	110, // 330: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	110, // 331: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	114, // 332: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	117, // 333: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	120, // 334: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	104, // 335: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	103, // 336: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	160, // 337: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	162, // 338: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	164, // 339: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	168, // 340: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 341: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 342: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	133, // 343: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	133, // 344: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	133, // 345: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	133, // 346: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	136, // 347: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	133, // 348: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	133, // 349: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	139, // 350: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	142, // 351: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	148, // 352: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	148, // 353: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	148, // 354: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	147, // 355: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	150, // 356: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	155, // 357: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	210, // 358: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	215, // 359: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	217, // 360: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	237, // 361: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	133, // 362: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	241, // 363: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	252, // 364: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	244, // 365: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	246, // 366: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	248, // 367: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	250, // 368: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	148, // 369: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	258, // 370: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	171, // 371: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	133, // 372: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	173, // 373: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	178, // 374: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	133, // 375: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	133, // 376: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	133, // 377: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	187, // 378: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	185, // 379: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	187, // 380: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	189, // 381: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	191, // 382: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	187, // 383: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	194, // 384: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	196, // 385: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	206, // 386: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	208, // 387: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	202, // 388: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	204, // 389: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	198, // 390: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	74,  // 391: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	107, // 392: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	107, // 393: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	107, // 394: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	74,  // 395: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 396: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	13,  // 397: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 398: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 399: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 400: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 401: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 402: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	39,  // 403: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	40,  // 404: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	43,  // 405: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	43,  // 406: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	48,  // 407: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	56,  // 408: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	305, // 409: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	52,  // 410: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	56,  // 411: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	56,  // 412: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	64,  // 413: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	64,  // 414: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	61,  // 415: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	63,  // 416: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	66,  // 417: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	68,  // 418: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	71,  // 419: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	28,  // 420: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	28,  // 421: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	34,  // 422: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	23,  // 423: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	227, // 424: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	229, // 425: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	220, // 426: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	223, // 427: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	223, // 428: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	312, // [312:429] is the sub-list for method output_type
+	195, // [195:312] is the sub-list for method input_type
+	195, // [195:195] is the sub-list for extension type_name
+	195, // [195:195] is the sub-list for extension extendee
+	0,   // [0:195] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -23055,6 +23141,7 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[129].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[142].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[150].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[165].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[216].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -364,6 +364,9 @@ func appendChanges(b []byte, m *Changes) []byte {
 	if len(m.NewBranches) > 0 {
 		b = wire.Each(b, 612, m.NewBranches)
 	}
+	for _, e := range m.Discarded {
+		b = appendIn(b, 790, e, appendDiscardedAnswer)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -408,6 +411,11 @@ func validChanges(m *Changes) bool {
 	}
 	for _, e := range m.Maps {
 		if !validMapWrites(e) {
+			return false
+		}
+	}
+	for _, e := range m.Discarded {
+		if !validDiscardedAnswer(e) {
 			return false
 		}
 	}
@@ -580,6 +588,10 @@ func appendAwaited(b []byte, m *Awaited) []byte {
 	if len(m.Question) > 0 {
 		b = wire.Element(b, 7, m.Question)
 	}
+	b = wire.Flag(b, 8, m.HasSchema)
+	if len(m.Schema) > 0 {
+		b = wire.Element(b, 9, m.Schema)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -587,7 +599,7 @@ func validAwaited(m *Awaited) bool {
 	if m == nil {
 		return true
 	}
-	return wire.Valid(m.GetEvent(), m.GetPath())
+	return wire.Valid(m.GetEvent(), m.GetPath(), m.GetSchema())
 }
 
 func appendJournalRef(b []byte, m *JournalRef) []byte {
@@ -623,6 +635,23 @@ func validAskReply(m *AskReply) bool {
 	}
 	return (m.Error == nil || validFailure(m.Error)) &&
 		wire.Valid()
+}
+
+func appendDiscardedAnswer(b []byte, m *DiscardedAnswer) []byte {
+	if m.Input != 0 {
+		b = wire.Number(b, 1, m.Input)
+	}
+	if len(m.Reason) > 0 {
+		b = wire.Element(b, 2, m.Reason)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validDiscardedAnswer(m *DiscardedAnswer) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.GetReason())
 }
 
 func appendProgress(b []byte, m *Progress) []byte {
@@ -966,6 +995,9 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if len(m.Input) > 0 {
+		b = wire.Element(b, 790, m.Input)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -991,7 +1023,7 @@ func validCall(m *Call) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
 		wire.Valid(m.UnpreparedOn...) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetInput())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1384,6 +1416,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if len(m.Input) > 0 {
+		b = wire.Element(b, 790, m.Input)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1408,7 +1443,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetInput())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -1738,6 +1773,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	b = wire.Flag(b, 571, m.ClaimRefused)
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
+	}
+	if len(m.Input) > 0 {
+		b = wire.Element(b, 790, m.Input)
 	}
 	return append(b, m.unknownFields...)
 }
@@ -2258,6 +2296,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.ClaimRefused = r.varint() != 0
 		case 610<<3 | text:
 			m.RepairedAs = r.bytes()
+		case 790<<3 | text:
+			m.Input = r.string()
 		default:
 			r.bad = true
 		}
@@ -2576,6 +2616,8 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Artifacts = r.string()
 		case 610<<3 | text:
 			m.RepairedAs = r.string()
+		case 790<<3 | text:
+			m.Input = r.string()
 		default:
 			r.bad = true
 		}

@@ -1228,6 +1228,7 @@ type Call struct {
 	Events        []*Event               `protobuf:"bytes,27,rep,name=events,proto3" json:"events,omitempty"`
 	Error         *Failure               `protobuf:"bytes,28,opt,name=error,proto3" json:"error,omitempty"`
 	Arguments     *Arguments             `protobuf:"bytes,29,opt,name=arguments,proto3" json:"arguments,omitempty"` // filled in when asked for; kept apart from the record
+	Input         string                 `protobuf:"bytes,790,opt,name=input,proto3" json:"input,omitempty"`        // as in CallInfo; filled in by reads, never stored
 	Result        []byte                 `protobuf:"bytes,30,opt,name=result,proto3" json:"result,omitempty"`       // JSON text; filled in when asked for; kept apart from the record
 	Log           []byte                 `protobuf:"bytes,31,opt,name=log,proto3" json:"log,omitempty"`             // what the function printed in the last attempt; kept apart
 	HasResult     bool                   `protobuf:"varint,32,opt,name=has_result,json=hasResult,proto3" json:"has_result,omitempty"`
@@ -1522,6 +1523,13 @@ func (x *Call) GetArguments() *Arguments {
 		return x.Arguments
 	}
 	return nil
+}
+
+func (x *Call) GetInput() string {
+	if x != nil {
+		return x.Input
+	}
+	return ""
 }
 
 func (x *Call) GetResult() []byte {
@@ -2408,7 +2416,11 @@ type Awaited struct {
 	// Whether a durable function has attached a question. Read it with Workflows/GetQuestion.
 	HasQuestion bool `protobuf:"varint,6,opt,name=has_question,json=hasQuestion,proto3" json:"has_question,omitempty"`
 	// The question as JSON. Only workers set this field, and responses omit it.
-	Question      []byte `protobuf:"bytes,7,opt,name=question,proto3" json:"question,omitempty"`
+	Question []byte `protobuf:"bytes,7,opt,name=question,proto3" json:"question,omitempty"`
+	// Whether a durable function has declared the answer's type. Read it with Workflows/GetQuestion.
+	HasSchema bool `protobuf:"varint,8,opt,name=has_schema,json=hasSchema,proto3" json:"has_schema,omitempty"`
+	// The JSON Schema of the answer. Only workers set this field, and responses omit it.
+	Schema        string `protobuf:"bytes,9,opt,name=schema,proto3" json:"schema,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2490,6 +2502,20 @@ func (x *Awaited) GetQuestion() []byte {
 		return x.Question
 	}
 	return nil
+}
+
+func (x *Awaited) GetHasSchema() bool {
+	if x != nil {
+		return x.HasSchema
+	}
+	return false
+}
+
+func (x *Awaited) GetSchema() string {
+	if x != nil {
+		return x.Schema
+	}
+	return ""
 }
 
 // A message that is waiting at a gate for the other arguments of a call. It is not a call itself.
@@ -4750,11 +4776,12 @@ type EndedStep struct {
 	State         CallState              `protobuf:"varint,3,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Result        []byte                 `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"` // JSON text
 	Error         *Failure               `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
-	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`       // in place of a result: the next round of a loop
-	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"`   // references of all large values that next names
-	Taken         bool                   `protobuf:"varint,8,opt,name=taken,proto3" json:"taken,omitempty"`    // a rerun reused the result; from LevelTallies on
-	Parent        []byte                 `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"`   // with Step.request: the ID of the durable call
-	Commit        string                 `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"` // with Step.request: as in TurnInput; from LevelBulkRepair on
+	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`         // in place of a result: the next round of a loop
+	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"`     // references of all large values that next names
+	Taken         bool                   `protobuf:"varint,8,opt,name=taken,proto3" json:"taken,omitempty"`      // a rerun reused the result; from LevelTallies on
+	Parent        []byte                 `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"`     // with Step.request: the ID of the durable call
+	Metrics       *ChildMetrics          `protobuf:"bytes,790,opt,name=metrics,proto3" json:"metrics,omitempty"` // of a durable call's child that is not a step; from LevelChildMetrics on
+	Commit        string                 `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"`   // with Step.request: as in TurnInput; from LevelBulkRepair on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4852,9 +4879,132 @@ func (x *EndedStep) GetParent() []byte {
 	return nil
 }
 
+func (x *EndedStep) GetMetrics() *ChildMetrics {
+	if x != nil {
+		return x.Metrics
+	}
+	return nil
+}
+
 func (x *EndedStep) GetCommit() string {
 	if x != nil {
 		return x.Commit
+	}
+	return ""
+}
+
+// ChildMetrics is what a child call adds to the metrics of its durable parent.
+type ChildMetrics struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                // of its socket or workflow
+	Duration      *int64                 `protobuf:"varint,2,opt,name=duration,proto3,oneof" json:"duration,omitempty"` // as in MetricPoint, in microseconds; unset if it does not count
+	Retried       uint32                 `protobuf:"varint,3,opt,name=retried,proto3" json:"retried,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChildMetrics) Reset() {
+	*x = ChildMetrics{}
+	mi := &file_messages_commands_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChildMetrics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChildMetrics) ProtoMessage() {}
+
+func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChildMetrics.ProtoReflect.Descriptor instead.
+func (*ChildMetrics) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ChildMetrics) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChildMetrics) GetDuration() int64 {
+	if x != nil && x.Duration != nil {
+		return *x.Duration
+	}
+	return 0
+}
+
+func (x *ChildMetrics) GetRetried() uint32 {
+	if x != nil {
+		return x.Retried
+	}
+	return 0
+}
+
+// An answer that a durable function discarded, because it did not fit the event's type.
+type DiscardedAnswer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The answer's number among the journal's inputs.
+	Input uint32 `protobuf:"varint,1,opt,name=input,proto3" json:"input,omitempty"`
+	// Why the answer did not fit.
+	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardedAnswer) Reset() {
+	*x = DiscardedAnswer{}
+	mi := &file_messages_commands_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardedAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardedAnswer) ProtoMessage() {}
+
+func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardedAnswer.ProtoReflect.Descriptor instead.
+func (*DiscardedAnswer) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *DiscardedAnswer) GetInput() uint32 {
+	if x != nil {
+		return x.Input
+	}
+	return 0
+}
+
+func (x *DiscardedAnswer) GetReason() string {
+	if x != nil {
+		return x.Reason
 	}
 	return ""
 }
@@ -4877,7 +5027,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4889,7 +5039,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4902,7 +5052,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+	return file_messages_commands_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -4957,7 +5107,7 @@ type PutChunk struct {
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +5119,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +5132,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+	return file_messages_commands_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -5056,7 +5206,7 @@ type EnqueueBatch struct {
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5068,7 +5218,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5231,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{39}
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -5187,7 +5337,7 @@ type EnqueueLane struct {
 
 func (x *EnqueueLane) Reset() {
 	*x = EnqueueLane{}
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5349,7 @@ func (x *EnqueueLane) String() string {
 func (*EnqueueLane) ProtoMessage() {}
 
 func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5362,7 @@ func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueLane.ProtoReflect.Descriptor instead.
 func (*EnqueueLane) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{40}
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *EnqueueLane) GetItems() []*Parcel {
@@ -5244,7 +5394,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5256,7 +5406,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5269,7 +5419,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Grant) GetSession() string {
@@ -5361,7 +5511,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5373,7 +5523,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5386,7 +5536,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Revoke) GetSession() string {
@@ -5421,7 +5571,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5433,7 +5583,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5446,7 +5596,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *EndSession) GetSession() string {
@@ -5476,7 +5626,7 @@ type ExpireSlots struct {
 
 func (x *ExpireSlots) Reset() {
 	*x = ExpireSlots{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5488,7 +5638,7 @@ func (x *ExpireSlots) String() string {
 func (*ExpireSlots) ProtoMessage() {}
 
 func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5501,7 +5651,7 @@ func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSlots.ProtoReflect.Descriptor instead.
 func (*ExpireSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExpireSlots) GetSession() string {
@@ -5537,7 +5687,7 @@ type ExpiredSlot struct {
 
 func (x *ExpiredSlot) Reset() {
 	*x = ExpiredSlot{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5549,7 +5699,7 @@ func (x *ExpiredSlot) String() string {
 func (*ExpiredSlot) ProtoMessage() {}
 
 func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5562,7 +5712,7 @@ func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredSlot.ProtoReflect.Descriptor instead.
 func (*ExpiredSlot) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExpiredSlot) GetSlot() string {
@@ -5597,7 +5747,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5759,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5772,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ForgetNode) GetNode() string {
@@ -5670,7 +5820,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5682,7 +5832,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5695,7 +5845,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Complete) GetSession() string {
@@ -5863,7 +6013,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5875,7 +6025,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5888,7 +6038,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -5910,7 +6060,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5922,7 +6072,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5935,7 +6085,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -5971,7 +6121,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5983,7 +6133,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5996,7 +6146,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -6023,7 +6173,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6035,7 +6185,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6048,7 +6198,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -6072,7 +6222,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6234,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6247,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -6132,7 +6282,7 @@ type SetDiskHold struct {
 
 func (x *SetDiskHold) Reset() {
 	*x = SetDiskHold{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6144,7 +6294,7 @@ func (x *SetDiskHold) String() string {
 func (*SetDiskHold) ProtoMessage() {}
 
 func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6157,7 +6307,7 @@ func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiskHold.ProtoReflect.Descriptor instead.
 func (*SetDiskHold) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetDiskHold) GetOn() bool {
@@ -6200,7 +6350,7 @@ type ConfigureProcessor struct {
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6212,7 +6362,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6225,7 +6375,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -6398,7 +6548,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6410,7 +6560,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6423,7 +6573,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -6482,7 +6632,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6494,7 +6644,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6507,7 +6657,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -6558,7 +6708,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6570,7 +6720,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6583,7 +6733,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -6627,7 +6777,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6639,7 +6789,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6652,7 +6802,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -6692,7 +6842,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6704,7 +6854,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6717,7 +6867,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -6773,7 +6923,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6785,7 +6935,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6798,7 +6948,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -6856,7 +7006,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6868,7 +7018,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6881,7 +7031,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -7127,7 +7277,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7139,7 +7289,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7152,7 +7302,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Schedule) GetCron() string {
@@ -7245,7 +7395,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7257,7 +7407,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7270,7 +7420,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -7363,7 +7513,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7375,7 +7525,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7388,7 +7538,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -7430,7 +7580,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7442,7 +7592,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7455,7 +7605,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -7541,7 +7691,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7553,7 +7703,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7566,7 +7716,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -7707,7 +7857,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7719,7 +7869,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7732,7 +7882,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -7776,7 +7926,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7788,7 +7938,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7801,7 +7951,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -7908,7 +8058,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8070,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8083,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -7974,7 +8124,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7986,7 +8136,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7999,7 +8149,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -8073,7 +8223,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8085,7 +8235,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8098,7 +8248,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -8157,7 +8307,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8169,7 +8319,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8182,7 +8332,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -8233,7 +8383,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8245,7 +8395,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8258,7 +8408,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -8304,7 +8454,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8316,7 +8466,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8329,7 +8479,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -8384,7 +8534,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8396,7 +8546,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8409,7 +8559,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -8485,7 +8635,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8497,7 +8647,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8510,7 +8660,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -8581,7 +8731,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8593,7 +8743,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8606,7 +8756,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -8635,7 +8785,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8647,7 +8797,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8660,7 +8810,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -8693,7 +8843,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8705,7 +8855,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8718,7 +8868,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -8780,7 +8930,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8792,7 +8942,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8805,7 +8955,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -8834,7 +8984,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8846,7 +8996,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8859,7 +9009,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Ingest) GetSource() string {
@@ -8936,7 +9086,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8948,7 +9098,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8961,7 +9111,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -9037,7 +9187,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9049,7 +9199,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9062,7 +9212,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -9082,7 +9232,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9094,7 +9244,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9107,7 +9257,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -9126,7 +9276,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9138,7 +9288,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9151,7 +9301,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -9177,7 +9327,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9189,7 +9339,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9202,7 +9352,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -9251,7 +9401,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9263,7 +9413,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9276,7 +9426,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -9304,7 +9454,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9316,7 +9466,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9329,7 +9479,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -9366,7 +9516,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9378,7 +9528,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9391,7 +9541,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -9480,7 +9630,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9492,7 +9642,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9505,7 +9655,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -9569,7 +9719,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9581,7 +9731,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9594,7 +9744,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -9674,7 +9824,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9686,7 +9836,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9699,7 +9849,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -9749,7 +9899,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9761,7 +9911,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9774,7 +9924,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -9802,7 +9952,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9814,7 +9964,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9827,7 +9977,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -9856,7 +10006,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9868,7 +10018,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9881,7 +10031,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -9912,29 +10062,30 @@ type Changes struct {
 	Maps          []*MapWrites           `protobuf:"bytes,310,rep,name=maps,proto3" json:"maps,omitempty"`                                 // at most one for each map; state is then required
 	Notifications []string               `protobuf:"bytes,311,rep,name=notifications,proto3" json:"notifications,omitempty"`               // JSON; state is required if the actor has none
 	// The remaining fields belong to turns.
-	Deadline      int64         `protobuf:"varint,10,opt,name=deadline,proto3" json:"deadline,omitempty"`                                 // when the function's first timer fires, in microseconds; 0: it has none
-	Awaits        []*Awaited    `protobuf:"bytes,11,rep,name=awaits,proto3" json:"awaits,omitempty"`                                      // one for each open wait for an event; path is its source line
-	More          bool          `protobuf:"varint,12,opt,name=more,proto3" json:"more,omitempty"`                                         // requests are left over, so the next turn is due immediately
-	ContinueAsNew *Arguments    `protobuf:"bytes,13,opt,name=continue_as_new,json=continueAsNew,proto3" json:"continue_as_new,omitempty"` // with SUSPENDED: the arguments of the next round
-	Unread        []*JournalRef `protobuf:"bytes,14,rep,name=unread,proto3" json:"unread,omitempty"`                                      // at the end of a round: inputs that the function did not consume
-	Orphans       []*JournalRef `protobuf:"bytes,15,rep,name=orphans,proto3" json:"orphans,omitempty"`                                    // at the end of a round: requests whose failure the function never saw
-	Escaped       uint32        `protobuf:"varint,16,opt,name=escaped,proto3" json:"escaped,omitempty"`                                   // with EXCEPTION: the request whose failure escaped; 0: none
-	Runtime       string        `protobuf:"bytes,17,opt,name=runtime,proto3" json:"runtime,omitempty"`                                    // the interpreter, such as "python 3.11"
-	Version       uint32        `protobuf:"varint,18,opt,name=version,proto3" json:"version,omitempty"`                                   // the replay rules that the runner applied; see ReplayVersion
-	Line          string        `protobuf:"bytes,19,opt,name=line,proto3" json:"line,omitempty"`                                          // where the function waits, as FILE:LINE
-	Waits         []*JournalRef `protobuf:"bytes,130,rep,name=waits,proto3" json:"waits,omitempty"`                                       // the open requests that the function awaits, up to MaxWaits
-	Items         [][]byte      `protobuf:"bytes,140,rep,name=items,proto3" json:"items,omitempty"`                                       // JSON; at most MaxTurnItems, and MaxInline bytes together
-	Replies       []*AskReply   `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
-	Patches       []string      `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`                                   // as in Turn; from LevelPatches on
-	OldBranches   []string      `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round; a journal does not record them
-	NewBranches   []string      `protobuf:"bytes,612,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`        // likewise, those for which it is true
+	Deadline      int64              `protobuf:"varint,10,opt,name=deadline,proto3" json:"deadline,omitempty"`                                 // when the function's first timer fires, in microseconds; 0: it has none
+	Awaits        []*Awaited         `protobuf:"bytes,11,rep,name=awaits,proto3" json:"awaits,omitempty"`                                      // one for each open wait for an event; path is its source line
+	More          bool               `protobuf:"varint,12,opt,name=more,proto3" json:"more,omitempty"`                                         // requests are left over, so the next turn is due immediately
+	ContinueAsNew *Arguments         `protobuf:"bytes,13,opt,name=continue_as_new,json=continueAsNew,proto3" json:"continue_as_new,omitempty"` // with SUSPENDED: the arguments of the next round
+	Unread        []*JournalRef      `protobuf:"bytes,14,rep,name=unread,proto3" json:"unread,omitempty"`                                      // at the end of a round: inputs that the function did not consume
+	Orphans       []*JournalRef      `protobuf:"bytes,15,rep,name=orphans,proto3" json:"orphans,omitempty"`                                    // at the end of a round: requests whose failure the function never saw
+	Escaped       uint32             `protobuf:"varint,16,opt,name=escaped,proto3" json:"escaped,omitempty"`                                   // with EXCEPTION: the request whose failure escaped; 0: none
+	Runtime       string             `protobuf:"bytes,17,opt,name=runtime,proto3" json:"runtime,omitempty"`                                    // the interpreter, such as "python 3.11"
+	Version       uint32             `protobuf:"varint,18,opt,name=version,proto3" json:"version,omitempty"`                                   // the replay rules that the runner applied; see ReplayVersion
+	Line          string             `protobuf:"bytes,19,opt,name=line,proto3" json:"line,omitempty"`                                          // where the function waits, as FILE:LINE
+	Waits         []*JournalRef      `protobuf:"bytes,130,rep,name=waits,proto3" json:"waits,omitempty"`                                       // the open requests that the function awaits, up to MaxWaits
+	Items         [][]byte           `protobuf:"bytes,140,rep,name=items,proto3" json:"items,omitempty"`                                       // JSON; at most MaxTurnItems, and MaxInline bytes together
+	Replies       []*AskReply        `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
+	Discarded     []*DiscardedAnswer `protobuf:"bytes,790,rep,name=discarded,proto3" json:"discarded,omitempty"`                               // as in Turn; from LevelAnswerTypes on
+	Patches       []string           `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`                                   // as in Turn; from LevelPatches on
+	OldBranches   []string           `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round; a journal does not record them
+	NewBranches   []string           `protobuf:"bytes,612,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`        // likewise, those for which it is true
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9946,7 +10097,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9959,7 +10110,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Changes) GetBase() string {
@@ -10109,6 +10260,13 @@ func (x *Changes) GetReplies() []*AskReply {
 	return nil
 }
 
+func (x *Changes) GetDiscarded() []*DiscardedAnswer {
+	if x != nil {
+		return x.Discarded
+	}
+	return nil
+}
+
 func (x *Changes) GetPatches() []string {
 	if x != nil {
 		return x.Patches
@@ -10142,7 +10300,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10154,7 +10312,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10167,7 +10325,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -10201,7 +10359,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10213,7 +10371,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10226,7 +10384,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -10249,7 +10407,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10261,7 +10419,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10274,7 +10432,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -10367,7 +10525,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10379,7 +10537,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10392,7 +10550,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -10576,7 +10734,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10588,7 +10746,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10601,7 +10759,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -10643,7 +10801,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10655,7 +10813,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10668,7 +10826,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -10758,7 +10916,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10770,7 +10928,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10783,7 +10941,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -10902,6 +11060,8 @@ type Turn struct {
 	// If an answer arrived before the turn's time but was left for a later turn, when it arrived, in
 	// Unix microseconds. Otherwise 0.
 	NextAnswer int64 `protobuf:"varint,10,opt,name=next_answer,json=nextAnswer,proto3" json:"next_answer,omitempty"`
+	// Up to 16 answers that the function discarded in this turn. Empty below feature level 14.
+	Discarded []*DiscardedAnswer `protobuf:"bytes,790,rep,name=discarded,proto3" json:"discarded,omitempty"`
 	// The number of the attempt that committed the turn, or 0 if it was not recorded.
 	Attempt uint32 `protobuf:"varint,140,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The names for which this turn first called `patched`, and took the new branch.
@@ -10912,7 +11072,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10924,7 +11084,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10937,7 +11097,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -11010,6 +11170,13 @@ func (x *Turn) GetNextAnswer() int64 {
 	return 0
 }
 
+func (x *Turn) GetDiscarded() []*DiscardedAnswer {
+	if x != nil {
+		return x.Discarded
+	}
+	return nil
+}
+
 func (x *Turn) GetAttempt() uint32 {
 	if x != nil {
 		return x.Attempt
@@ -11044,7 +11211,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11056,7 +11223,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11069,7 +11236,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -11163,7 +11330,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11175,7 +11342,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11188,7 +11355,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -11240,7 +11407,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11252,7 +11419,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11265,7 +11432,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -11313,7 +11480,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11325,7 +11492,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11338,7 +11505,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -11362,7 +11529,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11374,7 +11541,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11387,7 +11554,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -11441,7 +11608,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11453,7 +11620,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11466,7 +11633,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -11529,7 +11696,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11541,7 +11708,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11554,7 +11721,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -11605,7 +11772,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11617,7 +11784,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11630,7 +11797,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -11714,7 +11881,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11726,7 +11893,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11739,7 +11906,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -11778,7 +11945,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11790,7 +11957,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11803,7 +11970,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -11867,7 +12034,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11879,7 +12046,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11892,7 +12059,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -11921,7 +12088,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11933,7 +12100,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11946,7 +12113,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -11968,7 +12135,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11980,7 +12147,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11993,7 +12160,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -12027,7 +12194,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12039,7 +12206,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12052,7 +12219,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -12078,7 +12245,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12090,7 +12257,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12103,7 +12270,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -12167,7 +12334,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12179,7 +12346,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12192,7 +12359,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -12226,7 +12393,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12238,7 +12405,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12251,7 +12418,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -12272,7 +12439,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12284,7 +12451,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12297,7 +12464,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -12326,7 +12493,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12338,7 +12505,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12351,7 +12518,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -12386,7 +12553,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12398,7 +12565,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12411,7 +12578,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -12441,7 +12608,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12453,7 +12620,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12466,7 +12633,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -12537,7 +12704,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12549,7 +12716,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12562,7 +12729,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -12793,7 +12960,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12805,7 +12972,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12818,7 +12985,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -12847,7 +13014,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12859,7 +13026,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12872,7 +13039,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -12908,7 +13075,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12920,7 +13087,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12933,7 +13100,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -12972,7 +13139,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12984,7 +13151,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12997,7 +13164,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -13045,7 +13212,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13057,7 +13224,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13070,7 +13237,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -13091,7 +13258,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13103,7 +13270,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13116,7 +13283,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -13136,7 +13303,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13148,7 +13315,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13161,7 +13328,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -13180,7 +13347,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13192,7 +13359,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13205,7 +13372,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -13221,7 +13388,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13233,7 +13400,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13246,7 +13413,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13292,7 +13459,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13304,7 +13471,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13317,7 +13484,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *By) GetUser() string {
@@ -13395,7 +13562,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13407,7 +13574,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13420,7 +13587,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Function) GetName() string {
@@ -13528,7 +13695,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13540,7 +13707,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13553,7 +13720,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Parameter) GetName() string {
@@ -13614,7 +13781,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13626,7 +13793,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13639,7 +13806,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Update) GetKind() Kind {
@@ -13747,7 +13914,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13759,7 +13926,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13772,7 +13939,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -13823,7 +13990,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13835,7 +14002,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13848,7 +14015,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -13883,7 +14050,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13895,7 +14062,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13908,7 +14075,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -13942,7 +14109,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13954,7 +14121,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13967,7 +14134,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -14036,7 +14203,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14048,7 +14215,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14061,7 +14228,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -14127,7 +14294,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14139,7 +14306,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14152,7 +14319,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -14194,7 +14361,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14206,7 +14373,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14219,7 +14386,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -14249,7 +14416,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14261,7 +14428,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14274,7 +14441,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14320,7 +14487,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14332,7 +14499,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14345,7 +14512,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -14400,7 +14567,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14412,7 +14579,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14425,7 +14592,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -14447,7 +14614,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14459,7 +14626,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14472,7 +14639,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14506,7 +14673,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14518,7 +14685,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14531,7 +14698,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14552,7 +14719,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14564,7 +14731,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14577,7 +14744,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14614,7 +14781,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14626,7 +14793,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14639,7 +14806,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -14674,7 +14841,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14686,7 +14853,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14699,7 +14866,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -14728,7 +14895,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14740,7 +14907,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14753,7 +14920,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -14781,7 +14948,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14793,7 +14960,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14806,7 +14973,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Point) GetX() int32 {
@@ -14838,7 +15005,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14850,7 +15017,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14863,7 +15030,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -14944,7 +15111,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14956,7 +15123,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14969,7 +15136,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Report) GetNode() string {
@@ -15035,7 +15202,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15047,7 +15214,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15060,7 +15227,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -15168,7 +15335,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15180,7 +15347,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15193,7 +15360,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15242,7 +15409,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15254,7 +15421,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15267,7 +15434,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15288,7 +15455,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15300,7 +15467,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15313,7 +15480,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15333,7 +15500,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15345,7 +15512,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15358,7 +15525,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15382,7 +15549,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15394,7 +15561,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15407,7 +15574,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Replica) GetNode() string {
@@ -15458,7 +15625,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15470,7 +15637,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15483,7 +15650,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15540,7 +15707,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15552,7 +15719,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15565,7 +15732,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15649,7 +15816,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15661,7 +15828,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15674,7 +15841,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Location) GetPath() string {
@@ -15728,7 +15895,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15740,7 +15907,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15753,7 +15920,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -15934,7 +16101,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15946,7 +16113,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15959,7 +16126,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -15979,7 +16146,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15991,7 +16158,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16004,7 +16171,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -16027,7 +16194,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16039,7 +16206,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16052,7 +16219,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -16102,7 +16269,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16114,7 +16281,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16127,7 +16294,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -16169,7 +16336,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16181,7 +16348,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16194,7 +16361,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -16222,7 +16389,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16234,7 +16401,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16247,7 +16414,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16283,7 +16450,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16295,7 +16462,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16308,7 +16475,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16356,7 +16523,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16368,7 +16535,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16381,7 +16548,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16479,7 +16646,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16491,7 +16658,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16504,7 +16671,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Start) GetSession() string {
@@ -16780,7 +16947,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16792,7 +16959,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16805,7 +16972,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Abort) GetSession() string {
@@ -16856,7 +17023,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16868,7 +17035,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16881,7 +17048,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -16929,7 +17096,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16941,7 +17108,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16954,7 +17121,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -17024,7 +17191,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17036,7 +17203,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17049,7 +17216,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17087,7 +17254,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17099,7 +17266,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17112,7 +17279,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17145,7 +17312,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17157,7 +17324,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17170,7 +17337,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17191,7 +17358,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17203,7 +17370,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17216,7 +17383,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17244,7 +17411,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17256,7 +17423,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17269,7 +17436,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17299,7 +17466,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17311,7 +17478,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17324,7 +17491,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17356,7 +17523,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17368,7 +17535,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17381,7 +17548,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17428,7 +17595,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17440,7 +17607,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17453,7 +17620,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17518,7 +17685,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17530,7 +17697,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17543,7 +17710,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17570,7 +17737,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17582,7 +17749,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17595,7 +17762,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17615,7 +17782,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17627,7 +17794,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17640,7 +17807,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17660,7 +17827,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17672,7 +17839,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17685,7 +17852,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17704,7 +17871,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17716,7 +17883,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17729,7 +17896,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17742,7 +17909,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17754,7 +17921,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17767,7 +17934,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -17796,7 +17963,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17808,7 +17975,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17821,7 +17988,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -17879,7 +18046,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17891,7 +18058,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17904,7 +18071,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *AppSocket) GetName() string {
@@ -17938,7 +18105,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17950,7 +18117,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17963,7 +18130,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -18007,7 +18174,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18019,7 +18186,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18032,7 +18199,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18081,7 +18248,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18093,7 +18260,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18106,7 +18273,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18183,7 +18350,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18195,7 +18362,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18208,7 +18375,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18237,7 +18404,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18249,7 +18416,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18262,7 +18429,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18282,7 +18449,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18294,7 +18461,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18307,7 +18474,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18330,7 +18497,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18342,7 +18509,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18355,7 +18522,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18398,7 +18565,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18410,7 +18577,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18423,7 +18590,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18485,7 +18652,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xe4\x13\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xfb\x13\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18520,7 +18687,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bretry_at\x18\x1a \x01(\x03R\aretryAt\x12&\n" +
 	"\x06events\x18\x1b \x03(\v2\x0e.flow.v1.EventR\x06events\x12&\n" +
 	"\x05error\x18\x1c \x01(\v2\x10.flow.v1.FailureR\x05error\x120\n" +
-	"\targuments\x18\x1d \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x16\n" +
+	"\targuments\x18\x1d \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x15\n" +
+	"\x05input\x18\x96\x06 \x01(\tR\x05input\x12\x16\n" +
 	"\x06result\x18\x1e \x01(\fR\x06result\x12\x10\n" +
 	"\x03log\x18\x1f \x01(\fR\x03log\x12\x1d\n" +
 	"\n" +
@@ -18637,7 +18805,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"\xb8\x01\n" +
+	"_timelimit\"\xef\x01\n" +
 	"\aAwaited\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
@@ -18645,7 +18813,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\areplies\x18\x05 \x01(\bR\areplies\x12!\n" +
 	"\fhas_question\x18\x06 \x01(\bR\vhasQuestion\x12\x1a\n" +
-	"\bquestion\x18\a \x01(\fR\bquestion\"\xb6\x05\n" +
+	"\bquestion\x18\a \x01(\fR\bquestion\x12\x1d\n" +
+	"\n" +
+	"has_schema\x18\b \x01(\bR\thasSchema\x12\x16\n" +
+	"\x06schema\x18\t \x01(\tR\x06schema\"\xb6\x05\n" +
 	"\aArrival\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18856,7 +19027,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step\x12\x14\n" +
 	"\x05takes\x18\x04 \x01(\fR\x05takes\x12\x18\n" +
-	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xc5\x02\n" +
+	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xf7\x02\n" +
 	"\tEndedStep\x12!\n" +
 	"\x04step\x18\x01 \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\x12(\n" +
@@ -18866,8 +19037,17 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04next\x18\x06 \x01(\v2\x16.flow.v1.StartWorkflowR\x04next\x12\x16\n" +
 	"\x06brings\x18\a \x03(\fR\x06brings\x12\x14\n" +
 	"\x05taken\x18\b \x01(\bR\x05taken\x12\x16\n" +
-	"\x06parent\x18\t \x01(\fR\x06parent\x12\x17\n" +
-	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"\xa0\x01\n" +
+	"\x06parent\x18\t \x01(\fR\x06parent\x120\n" +
+	"\ametrics\x18\x96\x06 \x01(\v2\x15.flow.v1.ChildMetricsR\ametrics\x12\x17\n" +
+	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"j\n" +
+	"\fChildMetrics\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
+	"\bduration\x18\x02 \x01(\x03H\x00R\bduration\x88\x01\x01\x12\x18\n" +
+	"\aretried\x18\x03 \x01(\rR\aretriedB\v\n" +
+	"\t_duration\"?\n" +
+	"\x0fDiscardedAnswer\x12\x14\n" +
+	"\x05input\x18\x01 \x01(\rR\x05input\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa0\x01\n" +
 	"\bThrottle\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x18\n" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +
@@ -19324,7 +19504,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xda\x06\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\x93\a\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -19347,7 +19527,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04line\x18\x13 \x01(\tR\x04line\x12*\n" +
 	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\x12\x15\n" +
 	"\x05items\x18\x8c\x01 \x03(\fR\x05items\x12,\n" +
-	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\x12\x19\n" +
+	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\x127\n" +
+	"\tdiscarded\x18\x96\x06 \x03(\v2\x18.flow.v1.DiscardedAnswerR\tdiscarded\x12\x19\n" +
 	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x12\"\n" +
 	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranches\x12\"\n" +
 	"\fnew_branches\x18\xe4\x04 \x03(\tR\vnewBranchesB\a\n" +
@@ -19421,7 +19602,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	" \x01(\tR\x06reason\x12\x10\n" +
 	"\x03ask\x18\v \x01(\fR\x03ask\x12\x14\n" +
 	"\x05order\x18\f \x01(\x04R\x05order\x12\x17\n" +
-	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit\"\xf7\x02\n" +
+	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit\"\xb0\x03\n" +
 	"\x04Turn\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12*\n" +
@@ -19434,7 +19615,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0eunread_answers\x18\t \x01(\bR\runreadAnswers\x12\x1f\n" +
 	"\vnext_answer\x18\n" +
 	" \x01(\x03R\n" +
-	"nextAnswer\x12\x19\n" +
+	"nextAnswer\x127\n" +
+	"\tdiscarded\x18\x96\x06 \x03(\v2\x18.flow.v1.DiscardedAnswerR\tdiscarded\x12\x19\n" +
 	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\x12\x19\n" +
 	"\apatches\x18\xe2\x04 \x03(\tR\apatches\"\xcf\x02\n" +
 	"\tTurnStart\x12!\n" +
@@ -20166,7 +20348,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 206)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 208)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20218,187 +20400,189 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Undelivered)(nil),         // 47: flow.v1.Undelivered
 	(*BeginStep)(nil),           // 48: flow.v1.BeginStep
 	(*EndedStep)(nil),           // 49: flow.v1.EndedStep
-	(*Throttle)(nil),            // 50: flow.v1.Throttle
-	(*PutChunk)(nil),            // 51: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 52: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 53: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 54: flow.v1.Grant
-	(*Revoke)(nil),              // 55: flow.v1.Revoke
-	(*EndSession)(nil),          // 56: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 57: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 58: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 59: flow.v1.ForgetNode
-	(*Complete)(nil),            // 60: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 61: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 62: flow.v1.Cancel
-	(*BlockParent)(nil),         // 63: flow.v1.BlockParent
-	(*Tick)(nil),                // 64: flow.v1.Tick
-	(*ClockGap)(nil),            // 65: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 66: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 67: flow.v1.ConfigureProcessor
-	(*QueueRouting)(nil),        // 68: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 69: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 70: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 71: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 72: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 73: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 74: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 75: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 76: flow.v1.ScheduleState
-	(*Leap)(nil),                // 77: flow.v1.Leap
-	(*FireSchedule)(nil),        // 78: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 79: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 80: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 81: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 82: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 83: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 84: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 85: flow.v1.Backfill
-	(*Ticked)(nil),              // 86: flow.v1.Ticked
-	(*Retention)(nil),           // 87: flow.v1.Retention
-	(*PlugTo)(nil),              // 88: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 89: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 90: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 91: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 92: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 93: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 94: flow.v1.Ingest
-	(*IngestItem)(nil),          // 95: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 96: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 97: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 98: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 99: flow.v1.Deliver
-	(*Parcel)(nil),              // 100: flow.v1.Parcel
-	(*Delivered)(nil),           // 101: flow.v1.Delivered
-	(*KeyRules)(nil),            // 102: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 103: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 104: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 105: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 106: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 107: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 108: flow.v1.RemoveClass
-	(*Changes)(nil),             // 109: flow.v1.Changes
-	(*AskReply)(nil),            // 110: flow.v1.AskReply
-	(*JournalRef)(nil),          // 111: flow.v1.JournalRef
-	(*Reminder)(nil),            // 112: flow.v1.Reminder
-	(*Request)(nil),             // 113: flow.v1.Request
-	(*SendCall)(nil),            // 114: flow.v1.SendCall
-	(*AppendItems)(nil),         // 115: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 116: flow.v1.TurnInput
-	(*Turn)(nil),                // 117: flow.v1.Turn
-	(*TurnStart)(nil),           // 118: flow.v1.TurnStart
-	(*StepStart)(nil),           // 119: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 120: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 121: flow.v1.Orphan
-	(*RerunCall)(nil),           // 122: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 123: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 124: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 125: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 126: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 127: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 128: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 129: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 130: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 131: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 132: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 133: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 134: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 135: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 136: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 137: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 138: flow.v1.Found
-	(*NodeInfo)(nil),            // 139: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 140: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 141: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 142: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 143: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 144: flow.v1.EndRepair
-	(*SetForming)(nil),          // 145: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 146: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 147: flow.v1.Rebalance
-	(*Create)(nil),              // 148: flow.v1.Create
-	(*By)(nil),                  // 149: flow.v1.By
-	(*Function)(nil),            // 150: flow.v1.Function
-	(*Parameter)(nil),           // 151: flow.v1.Parameter
-	(*Update)(nil),              // 152: flow.v1.Update
-	(*Delete)(nil),              // 153: flow.v1.Delete
-	(*StoreCommit)(nil),         // 154: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 155: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 156: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 157: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 158: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 159: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 160: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 161: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 162: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 163: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 164: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 165: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 166: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 167: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 168: flow.v1.SocketPlace
-	(*Point)(nil),               // 169: flow.v1.Point
-	(*ModelChange)(nil),         // 170: flow.v1.ModelChange
-	(*Report)(nil),              // 171: flow.v1.Report
-	(*DeploymentReport)(nil),    // 172: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 173: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 174: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 175: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 176: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 177: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 178: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 179: flow.v1.ErrorInfo
-	(*Location)(nil),            // 180: flow.v1.Location
-	(*Reply)(nil),               // 181: flow.v1.Reply
-	(*Replies)(nil),             // 182: flow.v1.Replies
-	(*ChunkPut)(nil),            // 183: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 184: flow.v1.Enqueued
-	(*Changed)(nil),             // 185: flow.v1.Changed
-	(*Deliveries)(nil),          // 186: flow.v1.Deliveries
-	(*Completed)(nil),           // 187: flow.v1.Completed
-	(*CallReply)(nil),           // 188: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 189: flow.v1.DeadLetter
-	(*Start)(nil),               // 190: flow.v1.Start
-	(*Abort)(nil),               // 191: flow.v1.Abort
-	(*ImportActors)(nil),        // 192: flow.v1.ImportActors
-	(*ActorData)(nil),           // 193: flow.v1.ActorData
-	(*DueReminder)(nil),         // 194: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 195: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 196: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 197: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 198: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 199: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 200: flow.v1.MapInfo
-	(*MapRange)(nil),            // 201: flow.v1.MapRange
-	(*MapPage)(nil),             // 202: flow.v1.MapPage
-	(*Notified)(nil),            // 203: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 204: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 205: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 206: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 207: flow.v1.Ended
-	(*Manifest)(nil),            // 208: flow.v1.Manifest
-	(*AppSocket)(nil),           // 209: flow.v1.AppSocket
-	(*Progress)(nil),            // 210: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 211: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 212: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 213: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 214: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 215: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 216: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 217: flow.v1.LeaseBlobs
-	nil,                         // 218: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 219: flow.v1.FunctionKind
-	(*Code)(nil),                // 220: flow.v1.Code
-	(*ExternalCode)(nil),        // 221: flow.v1.ExternalCode
-	(*Object)(nil),              // 222: flow.v1.Object
-	(*Setting)(nil),             // 223: flow.v1.Setting
-	(*Webhook)(nil),             // 224: flow.v1.Webhook
-	(ArgumentKind)(0),           // 225: flow.v1.ArgumentKind
-	(Kind)(0),                   // 226: flow.v1.Kind
-	(*StoredCommit)(nil),        // 227: flow.v1.StoredCommit
-	(*Socket)(nil),              // 228: flow.v1.Socket
-	(*BuildProblem)(nil),        // 229: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 230: flow.v1.BackupStatus
+	(*ChildMetrics)(nil),        // 50: flow.v1.ChildMetrics
+	(*DiscardedAnswer)(nil),     // 51: flow.v1.DiscardedAnswer
+	(*Throttle)(nil),            // 52: flow.v1.Throttle
+	(*PutChunk)(nil),            // 53: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 54: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 55: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 56: flow.v1.Grant
+	(*Revoke)(nil),              // 57: flow.v1.Revoke
+	(*EndSession)(nil),          // 58: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 59: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 60: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 61: flow.v1.ForgetNode
+	(*Complete)(nil),            // 62: flow.v1.Complete
+	(*CompleteBatch)(nil),       // 63: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 64: flow.v1.Cancel
+	(*BlockParent)(nil),         // 65: flow.v1.BlockParent
+	(*Tick)(nil),                // 66: flow.v1.Tick
+	(*ClockGap)(nil),            // 67: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 68: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 69: flow.v1.ConfigureProcessor
+	(*QueueRouting)(nil),        // 70: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 71: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 72: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 73: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 74: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 75: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 76: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 77: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 78: flow.v1.ScheduleState
+	(*Leap)(nil),                // 79: flow.v1.Leap
+	(*FireSchedule)(nil),        // 80: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 81: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 82: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 83: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 84: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 85: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 86: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 87: flow.v1.Backfill
+	(*Ticked)(nil),              // 88: flow.v1.Ticked
+	(*Retention)(nil),           // 89: flow.v1.Retention
+	(*PlugTo)(nil),              // 90: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 91: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 92: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 93: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 94: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 95: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 96: flow.v1.Ingest
+	(*IngestItem)(nil),          // 97: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 98: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 99: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 100: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 101: flow.v1.Deliver
+	(*Parcel)(nil),              // 102: flow.v1.Parcel
+	(*Delivered)(nil),           // 103: flow.v1.Delivered
+	(*KeyRules)(nil),            // 104: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 105: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 106: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 107: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 108: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 109: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 110: flow.v1.RemoveClass
+	(*Changes)(nil),             // 111: flow.v1.Changes
+	(*AskReply)(nil),            // 112: flow.v1.AskReply
+	(*JournalRef)(nil),          // 113: flow.v1.JournalRef
+	(*Reminder)(nil),            // 114: flow.v1.Reminder
+	(*Request)(nil),             // 115: flow.v1.Request
+	(*SendCall)(nil),            // 116: flow.v1.SendCall
+	(*AppendItems)(nil),         // 117: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 118: flow.v1.TurnInput
+	(*Turn)(nil),                // 119: flow.v1.Turn
+	(*TurnStart)(nil),           // 120: flow.v1.TurnStart
+	(*StepStart)(nil),           // 121: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 122: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 123: flow.v1.Orphan
+	(*RerunCall)(nil),           // 124: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 125: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 126: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 127: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 128: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 129: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 130: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 131: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 132: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 133: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 134: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 135: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 136: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 137: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 138: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 139: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 140: flow.v1.Found
+	(*NodeInfo)(nil),            // 141: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 142: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 143: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 144: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 145: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 146: flow.v1.EndRepair
+	(*SetForming)(nil),          // 147: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 148: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 149: flow.v1.Rebalance
+	(*Create)(nil),              // 150: flow.v1.Create
+	(*By)(nil),                  // 151: flow.v1.By
+	(*Function)(nil),            // 152: flow.v1.Function
+	(*Parameter)(nil),           // 153: flow.v1.Parameter
+	(*Update)(nil),              // 154: flow.v1.Update
+	(*Delete)(nil),              // 155: flow.v1.Delete
+	(*StoreCommit)(nil),         // 156: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 157: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 158: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 159: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 160: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 161: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 162: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 163: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 164: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 165: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 166: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 167: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 168: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 169: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 170: flow.v1.SocketPlace
+	(*Point)(nil),               // 171: flow.v1.Point
+	(*ModelChange)(nil),         // 172: flow.v1.ModelChange
+	(*Report)(nil),              // 173: flow.v1.Report
+	(*DeploymentReport)(nil),    // 174: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 175: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 176: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 177: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 178: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 179: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 180: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 181: flow.v1.ErrorInfo
+	(*Location)(nil),            // 182: flow.v1.Location
+	(*Reply)(nil),               // 183: flow.v1.Reply
+	(*Replies)(nil),             // 184: flow.v1.Replies
+	(*ChunkPut)(nil),            // 185: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 186: flow.v1.Enqueued
+	(*Changed)(nil),             // 187: flow.v1.Changed
+	(*Deliveries)(nil),          // 188: flow.v1.Deliveries
+	(*Completed)(nil),           // 189: flow.v1.Completed
+	(*CallReply)(nil),           // 190: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 191: flow.v1.DeadLetter
+	(*Start)(nil),               // 192: flow.v1.Start
+	(*Abort)(nil),               // 193: flow.v1.Abort
+	(*ImportActors)(nil),        // 194: flow.v1.ImportActors
+	(*ActorData)(nil),           // 195: flow.v1.ActorData
+	(*DueReminder)(nil),         // 196: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 197: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 198: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 199: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 200: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 201: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 202: flow.v1.MapInfo
+	(*MapRange)(nil),            // 203: flow.v1.MapRange
+	(*MapPage)(nil),             // 204: flow.v1.MapPage
+	(*Notified)(nil),            // 205: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 206: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 207: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 208: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 209: flow.v1.Ended
+	(*Manifest)(nil),            // 210: flow.v1.Manifest
+	(*AppSocket)(nil),           // 211: flow.v1.AppSocket
+	(*Progress)(nil),            // 212: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 213: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 214: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 215: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 216: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 217: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 218: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 219: flow.v1.LeaseBlobs
+	nil,                         // 220: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 221: flow.v1.FunctionKind
+	(*Code)(nil),                // 222: flow.v1.Code
+	(*ExternalCode)(nil),        // 223: flow.v1.ExternalCode
+	(*Object)(nil),              // 224: flow.v1.Object
+	(*Setting)(nil),             // 225: flow.v1.Setting
+	(*Webhook)(nil),             // 226: flow.v1.Webhook
+	(ArgumentKind)(0),           // 227: flow.v1.ArgumentKind
+	(Kind)(0),                   // 228: flow.v1.Kind
+	(*StoredCommit)(nil),        // 229: flow.v1.StoredCommit
+	(*Socket)(nil),              // 230: flow.v1.Socket
+	(*BuildProblem)(nil),        // 231: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 232: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20412,8 +20596,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	219, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	210, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	221, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	212, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -20423,7 +20607,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	13,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
 	13,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
 	22,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	87,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	89,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	28,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	13,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	31,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
@@ -20449,183 +20633,186 @@ var file_messages_commands_proto_depIdxs = []int32{
 	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	15,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
 	40,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	13,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	22,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	100, // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 51: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	58,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	15,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	14,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	109, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	210, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	60,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	220, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	70,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	68,  // 61: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	69,  // 62: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	69,  // 63: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	220, // 64: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	88,  // 65: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	89,  // 66: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	151, // 67: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	87,  // 68: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	75,  // 69: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	219, // 70: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	102, // 71: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	75,  // 72: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	77,  // 73: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	13,  // 74: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	80,  // 75: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	13,  // 76: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	79,  // 77: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	83,  // 78: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	80,  // 79: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	79,  // 80: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	179, // 81: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	92,  // 82: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	95,  // 83: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	25,  // 84: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	52,  // 85: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	31,  // 86: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	95,  // 87: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	100, // 88: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	105, // 89: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	149, // 90: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	113, // 91: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	112, // 92: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	198, // 93: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	23,  // 94: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 95: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	111, // 96: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	111, // 97: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	111, // 98: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	110, // 99: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	15,  // 100: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 101: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 102: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	22,  // 103: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 104: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	25,  // 105: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	18,  // 106: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 107: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 108: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 109: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	116, // 110: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	113, // 111: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	117, // 112: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	117, // 113: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	119, // 114: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	219, // 115: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	120, // 116: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	25,  // 117: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	126, // 118: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 119: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	124, // 120: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	133, // 121: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	149, // 122: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	139, // 123: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	218, // 124: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	221, // 125: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	221, // 126: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	139, // 127: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	222, // 128: flow.v1.Create.object:type_name -> flow.v1.Object
-	150, // 129: flow.v1.Create.functions:type_name -> flow.v1.Function
-	209, // 130: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	149, // 131: flow.v1.Create.by:type_name -> flow.v1.By
-	151, // 132: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	219, // 133: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	223, // 134: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	224, // 135: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	225, // 136: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	226, // 137: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	222, // 138: flow.v1.Update.object:type_name -> flow.v1.Object
-	150, // 139: flow.v1.Update.functions:type_name -> flow.v1.Function
-	209, // 140: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	149, // 141: flow.v1.Update.by:type_name -> flow.v1.By
-	159, // 142: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	226, // 143: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	149, // 144: flow.v1.Delete.by:type_name -> flow.v1.By
-	227, // 145: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	149, // 146: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	149, // 147: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	149, // 148: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	226, // 149: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	197, // 150: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	149, // 151: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	179, // 152: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	228, // 153: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	228, // 154: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	159, // 155: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	149, // 156: flow.v1.Rollback.by:type_name -> flow.v1.By
-	149, // 157: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	165, // 158: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	170, // 159: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	149, // 160: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	168, // 161: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	169, // 162: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	148, // 163: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	152, // 164: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	153, // 165: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	172, // 166: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	222, // 167: flow.v1.Report.workers:type_name -> flow.v1.Object
-	208, // 168: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	229, // 169: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	208, // 170: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	177, // 171: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	230, // 172: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	177, // 173: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 174: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	180, // 175: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	179, // 176: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	184, // 177: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	185, // 178: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	187, // 179: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	188, // 180: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	182, // 181: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	183, // 182: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	196, // 183: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	86,  // 184: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	213, // 185: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	181, // 186: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 187: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	222, // 188: flow.v1.Changed.object:type_name -> flow.v1.Object
-	186, // 189: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	222, // 190: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 191: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 192: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	124, // 193: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	127, // 194: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 195: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 196: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 197: flow.v1.Start.again:type_name -> flow.v1.Again
-	220, // 198: flow.v1.Start.code:type_name -> flow.v1.Code
-	219, // 199: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	118, // 200: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	200, // 201: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	193, // 202: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	194, // 203: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	198, // 204: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 205: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	195, // 206: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	199, // 207: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	199, // 208: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	76,  // 209: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 210: flow.v1.Ended.call:type_name -> flow.v1.Call
-	150, // 211: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	209, // 212: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	208, // 213: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	228, // 214: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	211, // 215: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	211, // 216: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	212, // 217: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	212, // 218: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	212, // 219: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	220, // [220:220] is the sub-list for method output_type
-	220, // [220:220] is the sub-list for method input_type
-	220, // [220:220] is the sub-list for extension type_name
-	220, // [220:220] is the sub-list for extension extendee
-	0,   // [0:220] is the sub-list for field type_name
+	50,  // 48: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	13,  // 49: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	22,  // 50: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	102, // 51: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 52: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	60,  // 53: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 54: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	15,  // 55: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	14,  // 56: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	111, // 57: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	212, // 58: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	62,  // 59: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	222, // 60: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	72,  // 61: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	70,  // 62: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	71,  // 63: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	71,  // 64: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	222, // 65: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	90,  // 66: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	91,  // 67: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	153, // 68: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	89,  // 69: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	77,  // 70: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	221, // 71: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	104, // 72: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	77,  // 73: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	79,  // 74: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 75: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	82,  // 76: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 77: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	81,  // 78: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	85,  // 79: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	82,  // 80: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	81,  // 81: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	181, // 82: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	94,  // 83: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	97,  // 84: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	25,  // 85: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	54,  // 86: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	31,  // 87: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	97,  // 88: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	102, // 89: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	107, // 90: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	151, // 91: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	115, // 92: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	114, // 93: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	200, // 94: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	23,  // 95: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 96: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	113, // 97: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	113, // 98: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	113, // 99: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	112, // 100: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	51,  // 101: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	15,  // 102: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 103: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 104: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	22,  // 105: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 106: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	25,  // 107: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	18,  // 108: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 109: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 110: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 111: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	118, // 112: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	115, // 113: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	51,  // 114: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	119, // 115: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	119, // 116: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	121, // 117: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	221, // 118: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	122, // 119: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	25,  // 120: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	128, // 121: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 122: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	126, // 123: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	135, // 124: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	151, // 125: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	141, // 126: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	220, // 127: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	223, // 128: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	223, // 129: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	141, // 130: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	224, // 131: flow.v1.Create.object:type_name -> flow.v1.Object
+	152, // 132: flow.v1.Create.functions:type_name -> flow.v1.Function
+	211, // 133: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	151, // 134: flow.v1.Create.by:type_name -> flow.v1.By
+	153, // 135: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	221, // 136: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	225, // 137: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	226, // 138: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	227, // 139: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	228, // 140: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	224, // 141: flow.v1.Update.object:type_name -> flow.v1.Object
+	152, // 142: flow.v1.Update.functions:type_name -> flow.v1.Function
+	211, // 143: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	151, // 144: flow.v1.Update.by:type_name -> flow.v1.By
+	161, // 145: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	228, // 146: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	151, // 147: flow.v1.Delete.by:type_name -> flow.v1.By
+	229, // 148: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	151, // 149: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	151, // 150: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	151, // 151: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	228, // 152: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	199, // 153: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	151, // 154: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	181, // 155: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	230, // 156: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	230, // 157: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	161, // 158: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	151, // 159: flow.v1.Rollback.by:type_name -> flow.v1.By
+	151, // 160: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	167, // 161: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	172, // 162: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	151, // 163: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	170, // 164: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	171, // 165: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	150, // 166: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	154, // 167: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	155, // 168: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	174, // 169: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	224, // 170: flow.v1.Report.workers:type_name -> flow.v1.Object
+	210, // 171: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	231, // 172: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	210, // 173: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	179, // 174: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	232, // 175: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	179, // 176: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 177: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	182, // 178: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	181, // 179: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	186, // 180: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	187, // 181: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	189, // 182: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	190, // 183: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	184, // 184: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	185, // 185: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	198, // 186: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	88,  // 187: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	215, // 188: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	183, // 189: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 190: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	224, // 191: flow.v1.Changed.object:type_name -> flow.v1.Object
+	188, // 192: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	224, // 193: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 194: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 195: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	126, // 196: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	129, // 197: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 198: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 199: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 200: flow.v1.Start.again:type_name -> flow.v1.Again
+	222, // 201: flow.v1.Start.code:type_name -> flow.v1.Code
+	221, // 202: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	120, // 203: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	202, // 204: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	195, // 205: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	196, // 206: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	200, // 207: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 208: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	197, // 209: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	201, // 210: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	201, // 211: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	78,  // 212: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 213: flow.v1.Ended.call:type_name -> flow.v1.Call
+	152, // 214: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	211, // 215: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	210, // 216: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	230, // 217: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	213, // 218: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	213, // 219: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	214, // 220: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	214, // 221: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	214, // 222: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	223, // [223:223] is the sub-list for method output_type
+	223, // [223:223] is the sub-list for method input_type
+	223, // [223:223] is the sub-list for extension type_name
+	223, // [223:223] is the sub-list for extension extendee
+	0,   // [0:223] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -20637,23 +20824,24 @@ func file_messages_commands_proto_init() {
 	file_messages_options_proto_init()
 	file_messages_commands_proto_msgTypes[9].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[28].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[61].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[68].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[37].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[63].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[70].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[90].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[96].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[157].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[92].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[98].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[102].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[159].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[168].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[170].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -20671,7 +20859,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   206,
+			NumMessages:   208,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

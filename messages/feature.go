@@ -404,6 +404,11 @@ const (
 
 	// LevelForming is the first level at which a new network serves no client until it has three voters.
 	LevelForming = 14
+	// LevelAnswerTypes is the first level at which durable calls store the schemas of their events, and the
+	// reasons for discarding answers.
+	LevelAnswerTypes = 14
+	// LevelChildMetrics is the first level at which partitions store the metrics of a durable function's child calls.
+	LevelChildMetrics = 14
 	// LevelKeptCopies is the first level at which an erasure's receipt names the servers' copies of old data.
 	LevelKeptCopies = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other

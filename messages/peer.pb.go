@@ -1872,6 +1872,7 @@ type WorkflowStanding struct {
 	ToCome        map[string]uint32      `protobuf:"bytes,3,rep,name=to_come,json=toCome,proto3" json:"to_come,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // members that open lists have yet to begin, by path; 0 for a sleep that runs
 	Members       []*KeptMember          `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
 	Question      []byte                 `protobuf:"bytes,5,opt,name=question,proto3" json:"question,omitempty"` // JSON text or reference; empty: no event waits at that path
+	Schema        string                 `protobuf:"bytes,790,opt,name=schema,proto3" json:"schema,omitempty"`   // as in Question
 	Summary       *WorkflowSummary       `protobuf:"bytes,6,opt,name=summary,proto3" json:"summary,omitempty"`   // unset if the workflow started before LevelTallies
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1940,6 +1941,13 @@ func (x *WorkflowStanding) GetQuestion() []byte {
 		return x.Question
 	}
 	return nil
+}
+
+func (x *WorkflowStanding) GetSchema() string {
+	if x != nil {
+		return x.Schema
+	}
+	return ""
 }
 
 func (x *WorkflowStanding) GetSummary() *WorkflowSummary {
@@ -5688,6 +5696,7 @@ type StoredSeries struct {
 	Queued        int64                  `protobuf:"varint,2,opt,name=queued,proto3" json:"queued,omitempty"`
 	Running       int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`
 	Steps         []*StoredStep          `protobuf:"bytes,680,rep,name=steps,proto3" json:"steps,omitempty"`
+	Children      []*StoredStep          `protobuf:"bytes,790,rep,name=children,proto3" json:"children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5746,6 +5755,13 @@ func (x *StoredSeries) GetRunning() int64 {
 func (x *StoredSeries) GetSteps() []*StoredStep {
 	if x != nil {
 		return x.Steps
+	}
+	return nil
+}
+
+func (x *StoredSeries) GetChildren() []*StoredStep {
+	if x != nil {
+		return x.Children
 	}
 	return nil
 }
@@ -8937,13 +8953,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\aexpired\x18\x05 \x01(\rR\aexpired\x12\x1d\n" +
 	"\n" +
 	"open_calls\x18\x06 \x01(\rR\topenCalls\x12%\n" +
-	"\x0eopen_workflows\x18\a \x01(\rR\ropenWorkflows\"\xe5\x02\n" +
+	"\x0eopen_workflows\x18\a \x01(\rR\ropenWorkflows\"\xfe\x02\n" +
 	"\x10WorkflowStanding\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12-\n" +
 	"\bprogress\x18\x02 \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12>\n" +
 	"\ato_come\x18\x03 \x03(\v2%.flow.v1.WorkflowStanding.ToComeEntryR\x06toCome\x12-\n" +
 	"\amembers\x18\x04 \x03(\v2\x13.flow.v1.KeptMemberR\amembers\x12\x1a\n" +
-	"\bquestion\x18\x05 \x01(\fR\bquestion\x122\n" +
+	"\bquestion\x18\x05 \x01(\fR\bquestion\x12\x17\n" +
+	"\x06schema\x18\x96\x06 \x01(\tR\x06schema\x122\n" +
 	"\asummary\x18\x06 \x01(\v2\x18.flow.v1.WorkflowSummaryR\asummary\x1a9\n" +
 	"\vToComeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -9245,12 +9262,13 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"resolution\x18\x02 \x01(\x03R\n" +
 	"resolution\x12%\n" +
-	"\x0erecorded_since\x18\x03 \x01(\x03R\rrecordedSince\"\x80\x01\n" +
+	"\x0erecorded_since\x18\x03 \x01(\x03R\rrecordedSince\"\xb2\x01\n" +
 	"\fStoredSeries\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\fR\x04rows\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\x03 \x01(\x03R\arunning\x12*\n" +
-	"\x05steps\x18\xa8\x05 \x03(\v2\x13.flow.v1.StoredStepR\x05steps\"2\n" +
+	"\x05steps\x18\xa8\x05 \x03(\v2\x13.flow.v1.StoredStepR\x05steps\x120\n" +
+	"\bchildren\x18\x96\x06 \x03(\v2\x13.flow.v1.StoredStepR\bchildren\"2\n" +
 	"\n" +
 	"StoredStep\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
@@ -9795,39 +9813,40 @@ var file_messages_peer_proto_depIdxs = []int32{
 	157, // 110: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	71,  // 111: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
 	72,  // 112: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	158, // 113: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	158, // 114: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	129, // 115: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	159, // 116: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	159, // 117: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	160, // 118: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	161, // 119: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	82,  // 120: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	160, // 121: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	162, // 122: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	163, // 123: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	86,  // 124: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	160, // 125: flow.v1.Pin.code:type_name -> flow.v1.Code
-	164, // 126: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	96,  // 127: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	96,  // 128: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	156, // 129: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	165, // 130: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	166, // 131: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	100, // 132: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	165, // 133: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	99,  // 134: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	165, // 135: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	165, // 136: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	165, // 137: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	167, // 138: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	168, // 139: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 140: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	141, // [141:141] is the sub-list for method output_type
-	141, // [141:141] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	72,  // 113: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	158, // 114: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	158, // 115: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	129, // 116: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	159, // 117: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	159, // 118: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	160, // 119: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	161, // 120: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	82,  // 121: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	160, // 122: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	162, // 123: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	163, // 124: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	86,  // 125: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	160, // 126: flow.v1.Pin.code:type_name -> flow.v1.Code
+	164, // 127: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	96,  // 128: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	96,  // 129: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	156, // 130: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	165, // 131: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	166, // 132: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	100, // 133: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	165, // 134: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	99,  // 135: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	165, // 136: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	165, // 137: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	165, // 138: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	167, // 139: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	168, // 140: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 141: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	142, // [142:142] is the sub-list for method output_type
+	142, // [142:142] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }

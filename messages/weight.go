@@ -22,7 +22,7 @@ func (c *Call) Weight() int {
 		event   = 4 * field
 	)
 	n := numbers + len(c.Socket) + len(c.Name) + len(c.Owner) + len(c.Waiting) + len(c.Session) + len(c.Slot) + len(c.Commit) + len(c.Node) +
-		len(c.Plug) + len(c.RoutingKey) + len(c.Content) + len(c.Result) + len(c.Artifacts) + len(c.SeenState) + len(c.SeenEntries) + len(c.Log) + len(c.Output) +
+		len(c.Input) + len(c.Plug) + len(c.RoutingKey) + len(c.Content) + len(c.Result) + len(c.Artifacts) + len(c.SeenState) + len(c.SeenEntries) + len(c.Log) + len(c.Output) +
 		len(c.Error.GetType()) + len(c.Error.GetMessage()) + len(c.Error.GetTraceback()) + len(c.Error.GetPath()) + len(c.Error.GetCall()) + len(c.GetStep().GetPath()) +
 		c.Arguments.Inline() + field*(len(c.Arguments.GetPositional())+3*len(c.Arguments.GetNamed())) +
 		(len(CallID{})+field)*(len(c.Parents)+len(c.Arrivals)) + len(c.Workflow) + len(c.Again) + len(c.Trace)

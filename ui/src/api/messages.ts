@@ -169,6 +169,7 @@ export interface CallInfo {
   events?: Event[];
   waiting?: string;
   arguments?: Arguments;
+  input?: string;
   log?: string;
   commit?: string;
   node?: string;
@@ -261,6 +262,8 @@ export interface Awaited {
   replies?: boolean;
   hasQuestion?: boolean;
   question?: string;
+  hasSchema?: boolean;
+  schema?: string;
 }
 
 export interface Progress {
@@ -445,6 +448,7 @@ export interface ListCallsRequest {
   page?: number;
   pageToken?: string;
   results?: boolean;
+  inputs?: boolean;
   after?: Position[];
   workflows?: boolean;
   sight?: Sight;
@@ -488,6 +492,7 @@ export interface FindCallsRequest {
   unfinished?: boolean;
   tracking?: string;
   rows?: number;
+  inputs?: boolean;
   pageToken?: string;
   key?: string;
   row?: OutboxRow;
@@ -770,6 +775,7 @@ export interface Notice {
 export interface LogsRequest {
   id?: string;
   attempt?: number;
+  parse?: boolean;
 }
 
 export interface LogsResponse {
@@ -790,11 +796,13 @@ export interface LogMark {
   level?: string;
   logger?: string;
   fields?: string;
+  message?: string;
 }
 
 export interface FollowRequest {
   id?: string;
   attempt?: number;
+  parse?: boolean;
   after?: LogPlace;
 }
 
@@ -2113,6 +2121,7 @@ export interface Turn {
   line?: string;
   unreadAnswers?: boolean;
   nextAnswer?: string;
+  discarded?: DiscardedAnswer[];
   attempt?: number;
   patches?: string[];
 }
@@ -2165,6 +2174,11 @@ export interface Request {
 }
 
 export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
+
+export interface DiscardedAnswer {
+  input?: number;
+  reason?: string;
+}
 
 export interface RewindPlan {
   skipped?: boolean;
@@ -2465,6 +2479,7 @@ export interface QuestionRequest {
 export interface Question {
   value?: string;
   size?: string;
+  schema?: string;
 }
 
 export interface GetWorkflowRequest {
@@ -2830,6 +2845,7 @@ export interface MetricSeries {
   queued?: string;
   running?: string;
   steps?: StepMetrics[];
+  children?: StepMetrics[];
 }
 
 export interface MetricPoint {
