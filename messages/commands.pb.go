@@ -16640,6 +16640,7 @@ type Start struct {
 	HomeWait      int64                  `protobuf:"varint,292,opt,name=home_wait,json=homeWait,proto3" json:"home_wait,omitempty"`       // milliseconds that the call may wait at this slot, which is its actor's home; otherwise 0
 	Claimed       bool                   `protobuf:"varint,570,opt,name=claimed,proto3" json:"claimed,omitempty"`                         // the slot has started this turn already
 	Canary        bool                   `protobuf:"varint,210,opt,name=canary,proto3" json:"canary,omitempty"`                           // code is that of a canary
+	Spacings      []*Spacing             `protobuf:"bytes,760,rep,name=spacings,proto3" json:"spacings,omitempty"`                        // the rate limits that apply to the start of this attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -16933,6 +16934,75 @@ func (x *Start) GetCanary() bool {
 	return false
 }
 
+func (x *Start) GetSpacings() []*Spacing {
+	if x != nil {
+		return x.Spacings
+	}
+	return nil
+}
+
+// Spacing describes a rate limit to a slot. The partition spaces leases, but they can pile up on a
+// node, which then spaces their starts.
+type Spacing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`                            // equal for all starts that share the limit
+	Interval      int64                  `protobuf:"varint,2,opt,name=interval,proto3" json:"interval,omitempty"`                 // nanoseconds between two starts
+	PerLease      bool                   `protobuf:"varint,3,opt,name=per_lease,json=perLease,proto3" json:"per_lease,omitempty"` // the call's next lease counts too, so the slot may release an early call
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Spacing) Reset() {
+	*x = Spacing{}
+	mi := &file_messages_commands_proto_msgTypes[180]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Spacing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Spacing) ProtoMessage() {}
+
+func (x *Spacing) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[180]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
+func (*Spacing) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+}
+
+func (x *Spacing) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Spacing) GetInterval() int64 {
+	if x != nil {
+		return x.Interval
+	}
+	return 0
+}
+
+func (x *Spacing) GetPerLease() bool {
+	if x != nil {
+		return x.PerLease
+	}
+	return false
+}
+
 // Abort asks a slot to stop an attempt that was cancelled.
 type Abort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16947,7 +17017,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16959,7 +17029,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16972,7 +17042,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Abort) GetSession() string {
@@ -17023,7 +17093,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17035,7 +17105,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17048,7 +17118,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -17096,7 +17166,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17108,7 +17178,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17121,7 +17191,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -17191,7 +17261,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17203,7 +17273,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17216,7 +17286,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17254,7 +17324,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17266,7 +17336,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17279,7 +17349,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17312,7 +17382,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17324,7 +17394,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17337,7 +17407,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17358,7 +17428,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17370,7 +17440,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17383,7 +17453,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17411,7 +17481,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17423,7 +17493,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17436,7 +17506,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17466,7 +17536,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17478,7 +17548,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17491,7 +17561,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17523,7 +17593,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17535,7 +17605,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17548,7 +17618,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17595,7 +17665,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17607,7 +17677,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17620,7 +17690,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17685,7 +17755,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17697,7 +17767,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17710,7 +17780,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17737,7 +17807,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17749,7 +17819,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17762,7 +17832,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17782,7 +17852,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17794,7 +17864,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17807,7 +17877,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17827,7 +17897,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17839,7 +17909,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17852,7 +17922,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17871,7 +17941,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17883,7 +17953,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17896,7 +17966,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17909,7 +17979,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17921,7 +17991,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17934,7 +18004,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -17963,7 +18033,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17975,7 +18045,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17988,7 +18058,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -18046,7 +18116,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18058,7 +18128,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18071,7 +18141,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *AppSocket) GetName() string {
@@ -18105,7 +18175,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18117,7 +18187,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18130,7 +18200,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -18174,7 +18244,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18186,7 +18256,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18199,7 +18269,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18248,7 +18318,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18260,7 +18330,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18273,7 +18343,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18350,7 +18420,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18362,7 +18432,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18375,7 +18445,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18404,7 +18474,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18416,7 +18486,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18429,7 +18499,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18449,7 +18519,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18461,7 +18531,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18474,7 +18544,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18497,7 +18567,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18509,7 +18579,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18522,7 +18592,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18565,7 +18635,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18577,7 +18647,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18590,7 +18660,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -20055,7 +20125,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xbc\b\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xeb\b\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -20098,7 +20168,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
 	"\thome_wait\x18\xa4\x02 \x01(\x03R\bhomeWait\x12\x19\n" +
 	"\aclaimed\x18\xba\x04 \x01(\bR\aclaimed\x12\x17\n" +
-	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary:\x04\x90\xb5\x18\x01\"\x83\x01\n" +
+	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary\x12-\n" +
+	"\bspacings\x18\xf8\x05 \x03(\v2\x10.flow.v1.SpacingR\bspacings:\x04\x90\xb5\x18\x01\"R\n" +
+	"\aSpacing\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1a\n" +
+	"\binterval\x18\x02 \x01(\x03R\binterval\x12\x1b\n" +
+	"\tper_lease\x18\x03 \x01(\bR\bperLease\"\x83\x01\n" +
 	"\x05Abort\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -20348,7 +20423,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 208)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 209)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20543,46 +20618,47 @@ var file_messages_commands_proto_goTypes = []any{
 	(*CallReply)(nil),           // 190: flow.v1.CallReply
 	(*DeadLetter)(nil),          // 191: flow.v1.DeadLetter
 	(*Start)(nil),               // 192: flow.v1.Start
-	(*Abort)(nil),               // 193: flow.v1.Abort
-	(*ImportActors)(nil),        // 194: flow.v1.ImportActors
-	(*ActorData)(nil),           // 195: flow.v1.ActorData
-	(*DueReminder)(nil),         // 196: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 197: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 198: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 199: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 200: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 201: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 202: flow.v1.MapInfo
-	(*MapRange)(nil),            // 203: flow.v1.MapRange
-	(*MapPage)(nil),             // 204: flow.v1.MapPage
-	(*Notified)(nil),            // 205: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 206: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 207: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 208: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 209: flow.v1.Ended
-	(*Manifest)(nil),            // 210: flow.v1.Manifest
-	(*AppSocket)(nil),           // 211: flow.v1.AppSocket
-	(*Progress)(nil),            // 212: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 213: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 214: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 215: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 216: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 217: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 218: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 219: flow.v1.LeaseBlobs
-	nil,                         // 220: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 221: flow.v1.FunctionKind
-	(*Code)(nil),                // 222: flow.v1.Code
-	(*ExternalCode)(nil),        // 223: flow.v1.ExternalCode
-	(*Object)(nil),              // 224: flow.v1.Object
-	(*Setting)(nil),             // 225: flow.v1.Setting
-	(*Webhook)(nil),             // 226: flow.v1.Webhook
-	(ArgumentKind)(0),           // 227: flow.v1.ArgumentKind
-	(Kind)(0),                   // 228: flow.v1.Kind
-	(*StoredCommit)(nil),        // 229: flow.v1.StoredCommit
-	(*Socket)(nil),              // 230: flow.v1.Socket
-	(*BuildProblem)(nil),        // 231: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 232: flow.v1.BackupStatus
+	(*Spacing)(nil),             // 193: flow.v1.Spacing
+	(*Abort)(nil),               // 194: flow.v1.Abort
+	(*ImportActors)(nil),        // 195: flow.v1.ImportActors
+	(*ActorData)(nil),           // 196: flow.v1.ActorData
+	(*DueReminder)(nil),         // 197: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 198: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 199: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 200: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 201: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 202: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 203: flow.v1.MapInfo
+	(*MapRange)(nil),            // 204: flow.v1.MapRange
+	(*MapPage)(nil),             // 205: flow.v1.MapPage
+	(*Notified)(nil),            // 206: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 207: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 208: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 209: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 210: flow.v1.Ended
+	(*Manifest)(nil),            // 211: flow.v1.Manifest
+	(*AppSocket)(nil),           // 212: flow.v1.AppSocket
+	(*Progress)(nil),            // 213: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 214: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 215: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 216: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 217: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 218: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 219: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 220: flow.v1.LeaseBlobs
+	nil,                         // 221: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 222: flow.v1.FunctionKind
+	(*Code)(nil),                // 223: flow.v1.Code
+	(*ExternalCode)(nil),        // 224: flow.v1.ExternalCode
+	(*Object)(nil),              // 225: flow.v1.Object
+	(*Setting)(nil),             // 226: flow.v1.Setting
+	(*Webhook)(nil),             // 227: flow.v1.Webhook
+	(ArgumentKind)(0),           // 228: flow.v1.ArgumentKind
+	(Kind)(0),                   // 229: flow.v1.Kind
+	(*StoredCommit)(nil),        // 230: flow.v1.StoredCommit
+	(*Socket)(nil),              // 231: flow.v1.Socket
+	(*BuildProblem)(nil),        // 232: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 233: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20596,8 +20672,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	221, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	212, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	222, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	213, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -20643,20 +20719,20 @@ var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 55: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 56: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	111, // 57: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	212, // 58: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	213, // 58: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	62,  // 59: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	222, // 60: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	223, // 60: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	72,  // 61: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	70,  // 62: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	71,  // 63: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	71,  // 64: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	222, // 65: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	223, // 65: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	90,  // 66: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	91,  // 67: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
 	153, // 68: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	89,  // 69: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	77,  // 70: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	221, // 71: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	222, // 71: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	104, // 72: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	77,  // 73: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	79,  // 74: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -20679,7 +20755,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	151, // 91: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
 	115, // 92: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	114, // 93: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	200, // 94: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	201, // 94: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	23,  // 95: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	13,  // 96: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
 	113, // 97: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
@@ -20703,7 +20779,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	119, // 115: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
 	119, // 116: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	121, // 117: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	221, // 118: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	222, // 118: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	122, // 119: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
 	25,  // 120: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	128, // 121: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
@@ -20712,37 +20788,37 @@ var file_messages_commands_proto_depIdxs = []int32{
 	135, // 124: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
 	151, // 125: flow.v1.BeginErasure.by:type_name -> flow.v1.By
 	141, // 126: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	220, // 127: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	223, // 128: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	223, // 129: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	221, // 127: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	224, // 128: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	224, // 129: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
 	141, // 130: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	224, // 131: flow.v1.Create.object:type_name -> flow.v1.Object
+	225, // 131: flow.v1.Create.object:type_name -> flow.v1.Object
 	152, // 132: flow.v1.Create.functions:type_name -> flow.v1.Function
-	211, // 133: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	212, // 133: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
 	151, // 134: flow.v1.Create.by:type_name -> flow.v1.By
 	153, // 135: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	221, // 136: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	225, // 137: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	226, // 138: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	227, // 139: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	228, // 140: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	224, // 141: flow.v1.Update.object:type_name -> flow.v1.Object
+	222, // 136: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	226, // 137: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	227, // 138: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	228, // 139: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	229, // 140: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	225, // 141: flow.v1.Update.object:type_name -> flow.v1.Object
 	152, // 142: flow.v1.Update.functions:type_name -> flow.v1.Function
-	211, // 143: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	212, // 143: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
 	151, // 144: flow.v1.Update.by:type_name -> flow.v1.By
 	161, // 145: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	228, // 146: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	229, // 146: flow.v1.Delete.kind:type_name -> flow.v1.Kind
 	151, // 147: flow.v1.Delete.by:type_name -> flow.v1.By
-	229, // 148: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	230, // 148: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
 	151, // 149: flow.v1.StoreCommit.by:type_name -> flow.v1.By
 	151, // 150: flow.v1.DropRepository.by:type_name -> flow.v1.By
 	151, // 151: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	228, // 152: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	199, // 153: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	229, // 152: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	200, // 153: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
 	151, // 154: flow.v1.RecordEdit.by:type_name -> flow.v1.By
 	181, // 155: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	230, // 156: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	230, // 157: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	231, // 156: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	231, // 157: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
 	161, // 158: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
 	151, // 159: flow.v1.Rollback.by:type_name -> flow.v1.By
 	151, // 160: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
@@ -20755,12 +20831,12 @@ var file_messages_commands_proto_depIdxs = []int32{
 	154, // 167: flow.v1.ModelChange.update:type_name -> flow.v1.Update
 	155, // 168: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
 	174, // 169: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	224, // 170: flow.v1.Report.workers:type_name -> flow.v1.Object
-	210, // 171: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	231, // 172: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	210, // 173: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	225, // 170: flow.v1.Report.workers:type_name -> flow.v1.Object
+	211, // 171: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	232, // 172: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	211, // 173: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
 	179, // 174: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	232, // 175: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	233, // 175: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
 	179, // 176: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
 	10,  // 177: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
 	182, // 178: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
@@ -20771,14 +20847,14 @@ var file_messages_commands_proto_depIdxs = []int32{
 	190, // 183: flow.v1.Reply.call:type_name -> flow.v1.CallReply
 	184, // 184: flow.v1.Reply.replies:type_name -> flow.v1.Replies
 	185, // 185: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	198, // 186: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	199, // 186: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
 	88,  // 187: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	215, // 188: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	216, // 188: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
 	183, // 189: flow.v1.Replies.replies:type_name -> flow.v1.Reply
 	0,   // 190: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	224, // 191: flow.v1.Changed.object:type_name -> flow.v1.Object
+	225, // 191: flow.v1.Changed.object:type_name -> flow.v1.Object
 	188, // 192: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	224, // 193: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	225, // 193: flow.v1.Changed.objects:type_name -> flow.v1.Object
 	0,   // 194: flow.v1.Completed.state:type_name -> flow.v1.CallState
 	17,  // 195: flow.v1.CallReply.call:type_name -> flow.v1.Call
 	126, // 196: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
@@ -20786,33 +20862,34 @@ var file_messages_commands_proto_depIdxs = []int32{
 	17,  // 198: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
 	13,  // 199: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
 	11,  // 200: flow.v1.Start.again:type_name -> flow.v1.Again
-	222, // 201: flow.v1.Start.code:type_name -> flow.v1.Code
-	221, // 202: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	223, // 201: flow.v1.Start.code:type_name -> flow.v1.Code
+	222, // 202: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
 	120, // 203: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	202, // 204: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	195, // 205: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	196, // 206: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	200, // 207: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 208: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	197, // 209: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	201, // 210: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	201, // 211: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	78,  // 212: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 213: flow.v1.Ended.call:type_name -> flow.v1.Call
-	152, // 214: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	211, // 215: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	210, // 216: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	230, // 217: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	213, // 218: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	213, // 219: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	214, // 220: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	214, // 221: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	214, // 222: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	223, // [223:223] is the sub-list for method output_type
-	223, // [223:223] is the sub-list for method input_type
-	223, // [223:223] is the sub-list for extension type_name
-	223, // [223:223] is the sub-list for extension extendee
-	0,   // [0:223] is the sub-list for field type_name
+	203, // 204: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	193, // 205: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	196, // 206: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	197, // 207: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	201, // 208: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 209: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	198, // 210: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	202, // 211: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	202, // 212: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	78,  // 213: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 214: flow.v1.Ended.call:type_name -> flow.v1.Call
+	152, // 215: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	212, // 216: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	211, // 217: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	231, // 218: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	214, // 219: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	214, // 220: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	215, // 221: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	215, // 222: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	215, // 223: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	224, // [224:224] is the sub-list for method output_type
+	224, // [224:224] is the sub-list for method input_type
+	224, // [224:224] is the sub-list for extension type_name
+	224, // [224:224] is the sub-list for extension extendee
+	0,   // [0:224] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -20859,7 +20936,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   208,
+			NumMessages:   209,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

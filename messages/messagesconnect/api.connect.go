@@ -2756,7 +2756,8 @@ func (UnimplementedAccessHandler) CheckClosing(context.Context, *connect.Request
 type WorkflowsClient interface {
 	// Runs a completed workflow again, as a new workflow. The rerun starts where the original failed,
 	// or at a part that you choose, and reuses the results of earlier parts. To rerun the same
-	// workflow a second time, you must choose the part or supply a new input.
+	// workflow a second time, you must choose the part or supply a new input. The method also
+	// accepts a cancelled call, and sends it again with the same arguments.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
 	// suspended.
@@ -2955,7 +2956,8 @@ func (c *workflowsClient) Convert(ctx context.Context, req *connect.Request[mess
 type WorkflowsHandler interface {
 	// Runs a completed workflow again, as a new workflow. The rerun starts where the original failed,
 	// or at a part that you choose, and reuses the results of earlier parts. To rerun the same
-	// workflow a second time, you must choose the part or supply a new input.
+	// workflow a second time, you must choose the part or supply a new input. The method also
+	// accepts a cancelled call, and sends it again with the same arguments.
 	Rerun(context.Context, *connect.Request[messages.RerunRequest]) (*connect.Response[messages.SubmitResponse], error)
 	// Pauses a workflow. No new steps start, and running steps continue. The workflow's timeouts are
 	// suspended.

@@ -107,6 +107,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	start := startEffect(ctx.Group, k, p, l, lease, rec, former, args)
 	addStored(ctx.Tx, start, rec, state)
 	leaseMaps(ctx, start, rec)
+	addSpacings(ctx.Tx, start, p, k, rec)
 	start.HomeWait, start.Claimed = wait, claimant != nil
 	if rec.Journaled() {
 		ctx.Journals.Leased(ctx, p, rec, start, warm)
@@ -205,6 +206,7 @@ func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.
 	if rec.Kind.Method() {
 		addMaps(view, apply.LoadPartition(view).Level, start, rec)
 	}
+	addSpacings(view, start, p, k, rec)
 	start.HomeWait = homeWait(view, rec)
 	return start
 }

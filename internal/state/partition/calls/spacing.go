@@ -1,0 +1,39 @@
+package calls
+
+import (
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/rate"
+)
+
+// addSpacings adds the rate limits of a leased call to its start, so that its slot can enforce them.
+func addSpacings(view kv.View, start *messages.Start, p *processor.Processor, k *socket.Socket, rec *call.Record) {
+	if rec.Kind.Durable() && rec.Attempt > 1 { // only its first lease counts
+		return
+	}
+	perLease := !rec.Kind.Durable()
+	addSpacing(start, p.Limit, perLease, "processor")
+	addSpacing(start, k.Limit, perLease, "socket", k.ID)
+	if id := keyed.Of(rec.Call); rec.Permit && !id.IsActor() {
+		// A released call keeps its permit, so its key does not count its next lease.
+		addSpacing(start, keyed.Load(view, id).RateLimit(k.Config.Keys), false, "key", k.ID, id.Name)
+	}
+}
+
+// addSpacing adds one rate limit to a start. The names identify the limit within its processor.
+func addSpacing(start *messages.Start, limit rate.Limit, perLease bool, names ...string) {
+	if limit.None() {
+		return
+	}
+	id := xxhash.Sum64String(start.Processor)
+	for _, name := range names {
+		id = id*31 + xxhash.Sum64String(name)
+	}
+	start.Spacings = append(start.Spacings, &messages.Spacing{Id: id, Interval: int64(limit.Each()), PerLease: perLease})
+}
