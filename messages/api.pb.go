@@ -5302,8 +5302,12 @@ type Recording struct {
 	Runtime string `protobuf:"bytes,15,opt,name=runtime,proto3" json:"runtime,omitempty"`
 	// Whether `patched` is true in a new turn, which needs feature level 13.
 	RecordsPatches bool `protobuf:"varint,610,opt,name=records_patches,json=recordsPatches,proto3" json:"records_patches,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ordinary tags that the call's code sees, each as `KEY=VALUE`.
+	Tags []string `protobuf:"bytes,720,rep,name=tags,proto3" json:"tags,omitempty"`
+	// The run tags that the call's code sees.
+	RunTags       []string `protobuf:"bytes,721,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Recording) Reset() {
@@ -5453,6 +5457,20 @@ func (x *Recording) GetRecordsPatches() bool {
 		return x.RecordsPatches
 	}
 	return false
+}
+
+func (x *Recording) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *Recording) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
 }
 
 type GetRecordedProcessorRequest struct {
@@ -5894,7 +5912,12 @@ type RunRequest struct {
 	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Overrides the socket's retry settings and time limit for this call. It cannot be combined with
 	// `workflow` or `to_gate`.
-	Policy        *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
+	Policy *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
+	// Up to 8 tags that all descendants inherit, each as `KEY=VALUE` of at most 128 bytes. They need
+	// feature level 14.
+	RunTags []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// The run tags that bulk cancellation ignores. The SDKs copy them from the sending call.
+	ProtectedTags []string `protobuf:"bytes,721,rep,name=protected_tags,json=protectedTags,proto3" json:"protected_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6055,6 +6078,20 @@ func (x *RunRequest) GetPolicy() *StepPolicy {
 	return nil
 }
 
+func (x *RunRequest) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *RunRequest) GetProtectedTags() []string {
+	if x != nil {
+		return x.ProtectedTags
+	}
+	return nil
+}
+
 type SubmitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call's ID.
@@ -6175,7 +6212,12 @@ type SubmitBatchRequest struct {
 	Policy *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
 	// Named arguments to add to those in `data`. If set, it has one JSON object for each call. An
 	// empty string adds none.
-	Named         []string `protobuf:"bytes,121,rep,name=named,proto3" json:"named,omitempty"`
+	Named []string `protobuf:"bytes,121,rep,name=named,proto3" json:"named,omitempty"`
+	// Up to 8 tags that all descendants inherit, each as `KEY=VALUE` of at most 128 bytes. They need
+	// feature level 14.
+	RunTags []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// The run tags that bulk cancellation ignores. The SDKs copy them from the sending call.
+	ProtectedTags []string `protobuf:"bytes,721,rep,name=protected_tags,json=protectedTags,proto3" json:"protected_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6304,6 +6346,20 @@ func (x *SubmitBatchRequest) GetPolicy() *StepPolicy {
 func (x *SubmitBatchRequest) GetNamed() []string {
 	if x != nil {
 		return x.Named
+	}
+	return nil
+}
+
+func (x *SubmitBatchRequest) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *SubmitBatchRequest) GetProtectedTags() []string {
+	if x != nil {
+		return x.ProtectedTags
 	}
 	return nil
 }
@@ -6896,7 +6952,12 @@ type PublishRequest struct {
 	// If true, waits for capacity when a mailbox is full instead of returning an error.
 	WaitFull bool `protobuf:"varint,7,opt,name=wait_full,json=waitFull,proto3" json:"wait_full,omitempty"`
 	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
-	Timeout       int64 `protobuf:"varint,8,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout int64 `protobuf:"varint,8,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// Up to 8 tags that all descendants inherit, each as `KEY=VALUE` of at most 128 bytes. They need
+	// feature level 14.
+	RunTags []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// The run tags that bulk cancellation ignores. The SDKs copy them from the sending call.
+	ProtectedTags []string `protobuf:"bytes,721,rep,name=protected_tags,json=protectedTags,proto3" json:"protected_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6985,6 +7046,20 @@ func (x *PublishRequest) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *PublishRequest) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *PublishRequest) GetProtectedTags() []string {
+	if x != nil {
+		return x.ProtectedTags
+	}
+	return nil
 }
 
 type PublishResponse struct {
@@ -8658,7 +8733,11 @@ type CallInfo struct {
 	// The settings that the call or its workflow step overrides. Unset if there are none.
 	Policy *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
 	// If a repair has rerun this failed call, the ID of the call that its idempotency key now leads to.
-	RepairedAs    string `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`
+	RepairedAs string `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`
+	// The call's run tags. They are also in `tags`, unless an ordinary tag has the same key.
+	RunTags []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// The tags that the call's code has set. They are also in `tags`.
+	SetTags       []string `protobuf:"bytes,721,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9125,6 +9204,20 @@ func (x *CallInfo) GetRepairedAs() string {
 		return x.RepairedAs
 	}
 	return ""
+}
+
+func (x *CallInfo) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *CallInfo) GetSetTags() []string {
+	if x != nil {
+		return x.SetTags
+	}
+	return nil
 }
 
 type ListDeadRequest struct {
@@ -9941,7 +10034,10 @@ type ListCallsRequest struct {
 	NoSteps bool `protobuf:"varint,680,opt,name=no_steps,json=noSteps,proto3" json:"no_steps,omitempty"`
 	// If true, skips all calls that another call has caused, which leaves the first call of each run.
 	// `total` and pages are as with `no_steps`.
-	Roots         bool `protobuf:"varint,681,opt,name=roots,proto3" json:"roots,omitempty"`
+	Roots bool `protobuf:"varint,681,opt,name=roots,proto3" json:"roots,omitempty"`
+	// If true, `tags` does not match the run tags that a call has inherited through a durable function,
+	// workflow or method. Set it to select calls to cancel, so that compensations are left alone.
+	SkipProtected bool `protobuf:"varint,720,opt,name=skip_protected,json=skipProtected,proto3" json:"skip_protected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10140,6 +10236,13 @@ func (x *ListCallsRequest) GetNoSteps() bool {
 func (x *ListCallsRequest) GetRoots() bool {
 	if x != nil {
 		return x.Roots
+	}
+	return false
+}
+
+func (x *ListCallsRequest) GetSkipProtected() bool {
+	if x != nil {
+		return x.SkipProtected
 	}
 	return false
 }
@@ -10355,7 +10458,10 @@ type FindCallsRequest struct {
 	// If true, skips the steps of workflows, and the steps and child calls of durable functions.
 	NoSteps bool `protobuf:"varint,681,opt,name=no_steps,json=noSteps,proto3" json:"no_steps,omitempty"`
 	// Matches only calls with this mailbox key, such as an actor's ID.
-	MailboxKey    string `protobuf:"bytes,682,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
+	MailboxKey string `protobuf:"bytes,682,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
+	// If true, `tags` does not match the run tags that a call has inherited through a durable function,
+	// workflow or method. Set it to select calls to cancel, so that compensations are left alone.
+	SkipProtected bool `protobuf:"varint,720,opt,name=skip_protected,json=skipProtected,proto3" json:"skip_protected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10500,6 +10606,13 @@ func (x *FindCallsRequest) GetMailboxKey() string {
 		return x.MailboxKey
 	}
 	return ""
+}
+
+func (x *FindCallsRequest) GetSkipProtected() bool {
+	if x != nil {
+		return x.SkipProtected
+	}
+	return false
 }
 
 // A row that a client has inserted into an outbox table.
@@ -20984,7 +21097,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12#\n" +
-	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\x91\x04\n" +
+	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\xc2\x04\n" +
 	"\tRecording\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -21006,7 +21119,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05round\x18\r \x01(\rR\x05round\x12\x18\n" +
 	"\aversion\x18\x0e \x01(\rR\aversion\x12\x18\n" +
 	"\aruntime\x18\x0f \x01(\tR\aruntime\x12(\n" +
-	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\";\n" +
+	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\x12\x13\n" +
+	"\x04tags\x18\xd0\x05 \x03(\tR\x04tags\x12\x1a\n" +
+	"\brun_tags\x18\xd1\x05 \x03(\tR\arunTags\";\n" +
 	"\x1bGetRecordedProcessorRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\xde\x01\n" +
 	"\x11RecordedProcessor\x12\x12\n" +
@@ -21034,7 +21149,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05ended\x18\x03 \x01(\bR\x05ended\"6\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"\xce\x04\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"\x92\x05\n" +
 	"\n" +
 	"RunRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x17\n" +
@@ -21058,7 +21173,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18Q \x01(\x03R\tnotBefore\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
-	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x1a8\n" +
+	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1a\n" +
+	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12&\n" +
+	"\x0eprotected_tags\x18\xd1\x05 \x03(\tR\rprotectedTags\x1a8\n" +
 	"\n" +
 	"NamedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -21070,7 +21187,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
 	"\adropped\x18\x05 \x01(\bR\adropped\x12\x18\n" +
-	"\awarning\x18\x06 \x01(\tR\awarning\"\x83\x03\n" +
+	"\awarning\x18\x06 \x01(\tR\awarning\"\xc7\x03\n" +
 	"\x12SubmitBatchRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04data\x18\x02 \x03(\tR\x04data\x12\x0e\n" +
@@ -21086,7 +21203,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"not_before\x18Q \x01(\x03R\tnotBefore\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x14\n" +
-	"\x05named\x18y \x03(\tR\x05named\"\xa8\x01\n" +
+	"\x05named\x18y \x03(\tR\x05named\x12\x1a\n" +
+	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12&\n" +
+	"\x0eprotected_tags\x18\xd1\x05 \x03(\tR\rprotectedTags\"\xa8\x01\n" +
 	"\x13SubmitBatchResponse\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\tR\x05first\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x1c\n" +
@@ -21124,7 +21243,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"WaitResult\x12\x12\n" +
 	"\x04item\x18\x01 \x01(\rR\x04item\x12'\n" +
 	"\x05calls\x18\x02 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xe2\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xa6\x02\n" +
 	"\x0ePublishRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1f\n" +
 	"\vrouting_key\x18\x02 \x01(\tR\n" +
@@ -21134,7 +21253,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bpriority\x18\x05 \x01(\x05R\bpriority\x12\x14\n" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x1b\n" +
 	"\twait_full\x18\a \x01(\bR\bwaitFull\x12\x18\n" +
-	"\atimeout\x18\b \x01(\x03R\atimeoutB\a\n" +
+	"\atimeout\x18\b \x01(\x03R\atimeout\x12\x1a\n" +
+	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12&\n" +
+	"\x0eprotected_tags\x18\xd1\x05 \x03(\tR\rprotectedTagsB\a\n" +
 	"\x05_data\"\x9c\x01\n" +
 	"\x0fPublishResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12,\n" +
@@ -21247,7 +21368,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xf2\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xaa\x0e\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -21322,7 +21443,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tartifacts\x18\xdc\x01 \x01(\tR\tartifacts\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12 \n" +
 	"\vrepaired_as\x18\xe2\x04 \x01(\tR\n" +
-	"repairedAsB\t\n" +
+	"repairedAs\x12\x1a\n" +
+	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12\x1a\n" +
+	"\bset_tags\x18\xd1\x05 \x03(\tR\asetTagsB\t\n" +
 	"\a_resultB\t\n" +
 	"\a_output\"\x86\x01\n" +
 	"\x0fListDeadRequest\x12\x16\n" +
@@ -21373,7 +21496,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\x8e\x05\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\xb6\x05\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -21402,7 +21525,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12\x1d\n" +
 	"\tapprovals\x18\x96\x01 \x01(\bR\tapprovals\x12\x1a\n" +
 	"\bno_steps\x18\xa8\x05 \x01(\bR\anoSteps\x12\x15\n" +
-	"\x05roots\x18\xa9\x05 \x01(\bR\x05roots\"\x9b\x01\n" +
+	"\x05roots\x18\xa9\x05 \x01(\bR\x05roots\x12&\n" +
+	"\x0eskip_protected\x18\xd0\x05 \x01(\bR\rskipProtected\"\x9b\x01\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
@@ -21415,7 +21539,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xa9\x03\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xd1\x03\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -21437,7 +21561,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04tags\x18\xa8\x05 \x03(\tR\x04tags\x12\x1a\n" +
 	"\bno_steps\x18\xa9\x05 \x01(\bR\anoSteps\x12 \n" +
 	"\vmailbox_key\x18\xaa\x05 \x01(\tR\n" +
-	"mailboxKey\"v\n" +
+	"mailboxKey\x12&\n" +
+	"\x0eskip_protected\x18\xd0\x05 \x01(\bR\rskipProtected\"v\n" +
 	"\tOutboxRow\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x10\n" +

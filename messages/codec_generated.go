@@ -83,6 +83,9 @@ func appendEnqueue(b []byte, m *Enqueue) []byte {
 		b = appendIn(b, 120, m.Policy, appendStepPolicy)
 	}
 	b = wire.Flag(b, 130, m.Blocking)
+	if m.RunTags != nil {
+		b = appendIn(b, 720, m.RunTags, appendRunTags)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -93,6 +96,7 @@ func validEnqueue(m *Enqueue) bool {
 	return (m.Arguments == nil || validArguments(m.Arguments)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
+		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.GetSocket(), m.GetOwner())
 }
 
@@ -150,6 +154,24 @@ func validStepPolicy(m *StepPolicy) bool {
 		return true
 	}
 	return wire.Valid(m.NoRetry...) &&
+		wire.Valid()
+}
+
+func appendRunTags(b []byte, m *RunTags) []byte {
+	if len(m.Pairs) > 0 {
+		b = wire.Each(b, 1, m.Pairs)
+	}
+	if m.Protected != 0 {
+		b = wire.Number(b, 2, m.Protected)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validRunTags(m *RunTags) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.Pairs...) &&
 		wire.Valid()
 }
 
@@ -216,6 +238,9 @@ func appendComplete(b []byte, m *Complete) []byte {
 	if len(m.Restarts) > 0 {
 		b = wire.Each(b, 640, m.Restarts)
 	}
+	if len(m.SetTags) > 0 {
+		b = wire.Each(b, 720, m.SetTags)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -232,6 +257,7 @@ func validComplete(m *Complete) bool {
 		(m.Changes == nil || validChanges(m.Changes)) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Restarts...) &&
+		wire.Valid(m.SetTags...) &&
 		wire.Valid(m.GetSession(), m.GetSlot())
 }
 
@@ -496,6 +522,9 @@ func appendRequest(b []byte, m *Request) []byte {
 		b = wire.Element(b, 152, m.GetRefusal())
 	}
 	b = wire.Flag(b, 153, m.AnyOwner)
+	if len(m.RunTags) > 0 {
+		b = wire.Each(b, 720, m.RunTags)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -507,6 +536,7 @@ func validRequest(m *Request) bool {
 		(m.Rejected == nil || validFailure(m.Rejected)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
+		wire.Valid(m.RunTags...) &&
 		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal())
 }
 
@@ -995,6 +1025,13 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if m.RunTags != nil {
+		b = appendIn(b, 720, m.RunTags, appendRunTags)
+	}
+	if len(m.SetTags) > 0 {
+		b = wire.Each(b, 721, m.SetTags)
+	}
+	b = wire.Flag(b, 722, m.HidesTags)
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -1023,6 +1060,8 @@ func validCall(m *Call) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
 		wire.Valid(m.UnpreparedOn...) &&
+		(m.RunTags == nil || validRunTags(m.RunTags)) &&
+		wire.Valid(m.SetTags...) &&
 		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetInput())
 }
 
@@ -1169,6 +1208,9 @@ func appendClosure(b []byte, m *Closure) []byte {
 	if m.Tag != 0 {
 		b = wire.Number(b, 3, m.Tag)
 	}
+	if len(m.Tags) > 0 {
+		b = wire.Each(b, 720, m.Tags)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1176,7 +1218,8 @@ func validClosure(m *Closure) bool {
 	if m == nil {
 		return true
 	}
-	return wire.Valid(m.GetName())
+	return wire.Valid(m.Tags...) &&
+		wire.Valid(m.GetName())
 }
 
 func appendRerun(b []byte, m *Rerun) []byte {
@@ -1416,6 +1459,12 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if len(m.RunTags) > 0 {
+		b = wire.Each(b, 720, m.RunTags)
+	}
+	if len(m.SetTags) > 0 {
+		b = wire.Each(b, 721, m.SetTags)
+	}
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -1443,6 +1492,8 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
+		wire.Valid(m.RunTags...) &&
+		wire.Valid(m.SetTags...) &&
 		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetInput())
 }
 
@@ -1774,6 +1825,10 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if len(m.SetTags) > 0 {
+		b = wire.Each(b, 721, m.SetTags)
+	}
+	b = wire.Flag(b, 722, m.HidesTags)
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -1830,6 +1885,12 @@ func (r *reader) readEnqueue(m *Enqueue, like *Enqueue) {
 			m.Policy = v
 		case 130<<3 | number:
 			m.Blocking = r.varint() != 0
+		case 720<<3 | text:
+			r.bad = r.bad || m.RunTags != nil // protobuf would merge them
+			v, outer := new(RunTags), r.enter()
+			r.readRunTags(v)
+			r.leave(outer)
+			m.RunTags = v
 		default:
 			r.bad = true
 		}
@@ -1877,6 +1938,12 @@ func (r *reader) readEnqueueBatch(m *EnqueueBatch) {
 			v := new(StepPolicy)
 			r.byProtobuf(v)
 			m.Policy = v
+		case 720<<3 | text:
+			r.bad = r.bad || m.RunTags != nil // protobuf would merge them
+			v, outer := new(RunTags), r.enter()
+			r.readRunTags(v)
+			r.leave(outer)
+			m.RunTags = v
 		default:
 			r.bad = true
 		}
@@ -1948,6 +2015,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Claim = int64(r.varint())
 		case 640<<3 | text:
 			m.Restarts = append(m.Restarts, r.string())
+		case 720<<3 | text:
+			m.SetTags = append(m.SetTags, r.string())
 		default:
 			r.bad = true
 		}
@@ -2296,6 +2365,16 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.ClaimRefused = r.varint() != 0
 		case 610<<3 | text:
 			m.RepairedAs = r.bytes()
+		case 720<<3 | text:
+			r.bad = r.bad || m.RunTags != nil // protobuf would merge them
+			v, outer := new(RunTags), r.enter()
+			r.readRunTags(v)
+			r.leave(outer)
+			m.RunTags = v
+		case 721<<3 | text:
+			m.SetTags = append(m.SetTags, r.string())
+		case 722<<3 | number:
+			m.HidesTags = r.varint() != 0
 		case 790<<3 | text:
 			m.Input = r.string()
 		default:
@@ -2376,6 +2455,10 @@ func (r *reader) readRunRequest(m *RunRequest) {
 			v := new(StepPolicy)
 			r.byProtobuf(v)
 			m.Policy = v
+		case 720<<3 | text:
+			m.RunTags = append(m.RunTags, r.string())
+		case 721<<3 | text:
+			m.ProtectedTags = append(m.ProtectedTags, r.string())
 		default:
 			r.bad = true
 		}
@@ -2616,6 +2699,10 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Artifacts = r.string()
 		case 610<<3 | text:
 			m.RepairedAs = r.string()
+		case 720<<3 | text:
+			m.RunTags = append(m.RunTags, r.string())
+		case 721<<3 | text:
+			m.SetTags = append(m.SetTags, r.string())
 		case 790<<3 | text:
 			m.Input = r.string()
 		default:
@@ -2637,6 +2724,25 @@ func (r *reader) readPosition(m *Position) {
 			m.Group = uint32(r.varint())
 		case 2<<3 | number:
 			m.Index = uint64(r.varint())
+		default:
+			r.bad = true
+		}
+	}
+}
+
+func (r *reader) readRunTags(m *RunTags) {
+	for r.more() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
+		case 1<<3 | text:
+			m.Pairs = append(m.Pairs, r.string())
+		case 2<<3 | number:
+			m.Protected = uint32(r.varint())
 		default:
 			r.bad = true
 		}

@@ -1288,6 +1288,9 @@ type Call struct {
 	NeededVersion string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // with HOLD_VERSION, the version that it waits for
 	TriedVersion  string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // if it stalled because its version has no node, the code on which it did not replay
 	RepairedAs    []byte                 `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`           // as in CallInfo; filled in by reads, never stored
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`                    // unset if there are none
+	SetTags       []string               `protobuf:"bytes,721,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`                    // the tags that its code has set, sorted; none has the key of a sent tag
+	HidesTags     bool                   `protobuf:"varint,722,opt,name=hides_tags,json=hidesTags,proto3" json:"hides_tags,omitempty"`             // its result is cached, so its code sees no tags and passes none on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1945,6 +1948,82 @@ func (x *Call) GetRepairedAs() []byte {
 	return nil
 }
 
+func (x *Call) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *Call) GetSetTags() []string {
+	if x != nil {
+		return x.SetTags
+	}
+	return nil
+}
+
+func (x *Call) GetHidesTags() bool {
+	if x != nil {
+		return x.HidesTags
+	}
+	return false
+}
+
+// The tags that a call's descendants inherit.
+type RunTags struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The tags in sorted order, each as `KEY=VALUE`.
+	Pairs []string `protobuf:"bytes,1,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	// A bit for each of `pairs`, starting at the lowest. It is set if bulk cancellation ignores the tag.
+	Protected     uint32 `protobuf:"varint,2,opt,name=protected,proto3" json:"protected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunTags) Reset() {
+	*x = RunTags{}
+	mi := &file_messages_commands_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunTags) ProtoMessage() {}
+
+func (x *RunTags) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunTags.ProtoReflect.Descriptor instead.
+func (*RunTags) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RunTags) GetPairs() []string {
+	if x != nil {
+		return x.Pairs
+	}
+	return nil
+}
+
+func (x *RunTags) GetProtected() uint32 {
+	if x != nil {
+		return x.Protected
+	}
+	return 0
+}
+
 // Step says which step of which workflow a call is.
 type Step struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1975,7 +2054,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_messages_commands_proto_msgTypes[5]
+	mi := &file_messages_commands_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2066,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[5]
+	mi := &file_messages_commands_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2079,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+	return file_messages_commands_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Step) GetWorkflow() uint64 {
@@ -2139,16 +2218,17 @@ func (x *Step) GetClosure() *Closure {
 // Closure identifies the code of a durable function's step.
 type Closure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`  // as the function wrote it
-	Turn          uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"` // the turn that sent the request
-	Tag           uint32                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`   // the attempt that committed that turn
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`   // as the function wrote it
+	Turn          uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`  // the turn that sent the request
+	Tag           uint32                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`    // the attempt that committed that turn
+	Tags          []string               `protobuf:"bytes,720,rep,name=tags,proto3" json:"tags,omitempty"` // the parent's ordinary tags that the step sees; they are not indexed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Closure) Reset() {
 	*x = Closure{}
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2240,7 @@ func (x *Closure) String() string {
 func (*Closure) ProtoMessage() {}
 
 func (x *Closure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2253,7 @@ func (x *Closure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closure.ProtoReflect.Descriptor instead.
 func (*Closure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+	return file_messages_commands_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Closure) GetName() string {
@@ -2197,6 +2277,13 @@ func (x *Closure) GetTag() uint32 {
 	return 0
 }
 
+func (x *Closure) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 // InheritedCode is the commit that a workflow's steps run if they belong to the processor.
 type InheritedCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2208,7 +2295,7 @@ type InheritedCode struct {
 
 func (x *InheritedCode) Reset() {
 	*x = InheritedCode{}
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2220,7 +2307,7 @@ func (x *InheritedCode) String() string {
 func (*InheritedCode) ProtoMessage() {}
 
 func (x *InheritedCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2233,7 +2320,7 @@ func (x *InheritedCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InheritedCode.ProtoReflect.Descriptor instead.
 func (*InheritedCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{7}
+	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InheritedCode) GetProcessor() string {
@@ -2264,7 +2351,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2276,7 +2363,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2289,7 +2376,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{8}
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Loop) GetCall() []byte {
@@ -2344,7 +2431,7 @@ type StepPolicy struct {
 
 func (x *StepPolicy) Reset() {
 	*x = StepPolicy{}
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2443,7 @@ func (x *StepPolicy) String() string {
 func (*StepPolicy) ProtoMessage() {}
 
 func (x *StepPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2456,7 @@ func (x *StepPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPolicy.ProtoReflect.Descriptor instead.
 func (*StepPolicy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StepPolicy) GetRetries() uint32 {
@@ -2427,7 +2514,7 @@ type Awaited struct {
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2526,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2539,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{10}
+	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Awaited) GetEvent() string {
@@ -2569,14 +2656,16 @@ type Arrival struct {
 	// The routing key, if a source could not publish the message to a queue.
 	RoutingKey string `protobuf:"bytes,42,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
 	// The trace context, in the same format as a call's.
-	Trace         []byte `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`
+	Trace []byte `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`
+	// The run tags of the message's sender.
+	RunTags       *RunTags `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2677,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2690,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{11}
+	return file_messages_commands_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Arrival) GetId() []byte {
@@ -2786,6 +2875,13 @@ func (x *Arrival) GetTrace() []byte {
 	return nil
 }
 
+func (x *Arrival) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // Enqueue accepts one call. Sent again with the same id and content it does nothing.
 type Enqueue struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -2807,13 +2903,14 @@ type Enqueue struct {
 	Tags          []string    `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`                            // KEY=VALUE, sorted
 	Policy        *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                        // overrides the socket's settings; from LevelPolicies on
 	Blocking      bool        `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                   // the parent's function blocks until the call completes; from LevelChildren on
+	RunTags       *RunTags    `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`       // from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Enqueue) Reset() {
 	*x = Enqueue{}
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2922,7 @@ func (x *Enqueue) String() string {
 func (*Enqueue) ProtoMessage() {}
 
 func (x *Enqueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2935,7 @@ func (x *Enqueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueue.ProtoReflect.Descriptor instead.
 func (*Enqueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{12}
+	return file_messages_commands_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Enqueue) GetId() []byte {
@@ -2960,6 +3057,13 @@ func (x *Enqueue) GetBlocking() bool {
 	return false
 }
 
+func (x *Enqueue) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // Arrive hands a socket what a plug sends when a call has ended. It is never
 // refused: what cannot be taken becomes a dead letter.
 type Arrive struct {
@@ -2978,14 +3082,15 @@ type Arrive struct {
 	Owner         string                 `protobuf:"bytes,12,opt,name=owner,proto3" json:"owner,omitempty"`
 	Priority      int32                  `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
 	Hops          uint32                 `protobuf:"varint,14,opt,name=hops,proto3" json:"hops,omitempty"`
-	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"` // as of the call
+	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Arrive) Reset() {
 	*x = Arrive{}
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3102,7 @@ func (x *Arrive) String() string {
 func (*Arrive) ProtoMessage() {}
 
 func (x *Arrive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3115,7 @@ func (x *Arrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrive.ProtoReflect.Descriptor instead.
 func (*Arrive) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{13}
+	return file_messages_commands_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Arrive) GetId() []byte {
@@ -3118,6 +3223,13 @@ func (x *Arrive) GetTrace() []byte {
 	return nil
 }
 
+func (x *Arrive) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // ConfigureQueue tells a queue's home partition what it needs of the queue. Its
 // sockets are told one by one, with Bind.
 type ConfigureQueue struct {
@@ -3132,7 +3244,7 @@ type ConfigureQueue struct {
 
 func (x *ConfigureQueue) Reset() {
 	*x = ConfigureQueue{}
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3256,7 @@ func (x *ConfigureQueue) String() string {
 func (*ConfigureQueue) ProtoMessage() {}
 
 func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3269,7 @@ func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureQueue.ProtoReflect.Descriptor instead.
 func (*ConfigureQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{14}
+	return file_messages_commands_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ConfigureQueue) GetQueue() string {
@@ -3201,7 +3313,7 @@ type Binding struct {
 
 func (x *Binding) Reset() {
 	*x = Binding{}
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3325,7 @@ func (x *Binding) String() string {
 func (*Binding) ProtoMessage() {}
 
 func (x *Binding) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3338,7 @@ func (x *Binding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Binding.ProtoReflect.Descriptor instead.
 func (*Binding) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{15}
+	return file_messages_commands_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Binding) GetSocket() string {
@@ -3269,7 +3381,7 @@ type Bind struct {
 
 func (x *Bind) Reset() {
 	*x = Bind{}
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3393,7 @@ func (x *Bind) String() string {
 func (*Bind) ProtoMessage() {}
 
 func (x *Bind) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3406,7 @@ func (x *Bind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bind.ProtoReflect.Descriptor instead.
 func (*Bind) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{16}
+	return file_messages_commands_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Bind) GetQueue() string {
@@ -3329,7 +3441,7 @@ type RemoveQueue struct {
 
 func (x *RemoveQueue) Reset() {
 	*x = RemoveQueue{}
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3453,7 @@ func (x *RemoveQueue) String() string {
 func (*RemoveQueue) ProtoMessage() {}
 
 func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3466,7 @@ func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveQueue.ProtoReflect.Descriptor instead.
 func (*RemoveQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{17}
+	return file_messages_commands_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RemoveQueue) GetQueue() string {
@@ -3376,14 +3488,15 @@ type Publish struct {
 	Content       []byte                 `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"` // hash of queue, routing key and arguments
 	Owner         string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
 	Priority      int32                  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"` // as of the call
+	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3508,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3521,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{18}
+	return file_messages_commands_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Publish) GetId() []byte {
@@ -3467,6 +3580,13 @@ func (x *Publish) GetTrace() []byte {
 	return nil
 }
 
+func (x *Publish) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // FanOut brings a publish to the sockets of another partition.
 type FanOut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3478,7 +3598,7 @@ type FanOut struct {
 
 func (x *FanOut) Reset() {
 	*x = FanOut{}
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3490,7 +3610,7 @@ func (x *FanOut) String() string {
 func (*FanOut) ProtoMessage() {}
 
 func (x *FanOut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3503,7 +3623,7 @@ func (x *FanOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
 func (*FanOut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{19}
+	return file_messages_commands_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FanOut) GetPublish() *Publish {
@@ -3532,7 +3652,7 @@ type Copy struct {
 
 func (x *Copy) Reset() {
 	*x = Copy{}
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3544,7 +3664,7 @@ func (x *Copy) String() string {
 func (*Copy) ProtoMessage() {}
 
 func (x *Copy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3557,7 +3677,7 @@ func (x *Copy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copy.ProtoReflect.Descriptor instead.
 func (*Copy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{20}
+	return file_messages_commands_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Copy) GetId() []byte {
@@ -3596,7 +3716,7 @@ type RedriveDead struct {
 
 func (x *RedriveDead) Reset() {
 	*x = RedriveDead{}
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3728,7 @@ func (x *RedriveDead) String() string {
 func (*RedriveDead) ProtoMessage() {}
 
 func (x *RedriveDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3741,7 @@ func (x *RedriveDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDead.ProtoReflect.Descriptor instead.
 func (*RedriveDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{21}
+	return file_messages_commands_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RedriveDead) GetIds() [][]byte {
@@ -3656,7 +3776,7 @@ type DropDead struct {
 
 func (x *DropDead) Reset() {
 	*x = DropDead{}
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3788,7 @@ func (x *DropDead) String() string {
 func (*DropDead) ProtoMessage() {}
 
 func (x *DropDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3801,7 @@ func (x *DropDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDead.ProtoReflect.Descriptor instead.
 func (*DropDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{22}
+	return file_messages_commands_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DropDead) GetIds() [][]byte {
@@ -3703,7 +3823,7 @@ type EditDead struct {
 
 func (x *EditDead) Reset() {
 	*x = EditDead{}
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3835,7 @@ func (x *EditDead) String() string {
 func (*EditDead) ProtoMessage() {}
 
 func (x *EditDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3848,7 @@ func (x *EditDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDead.ProtoReflect.Descriptor instead.
 func (*EditDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{23}
+	return file_messages_commands_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EditDead) GetId() []byte {
@@ -3785,7 +3905,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +3917,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +3930,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{24}
+	return file_messages_commands_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Part) GetKind() PartKind {
@@ -3986,7 +4106,7 @@ type Evaluation struct {
 
 func (x *Evaluation) Reset() {
 	*x = Evaluation{}
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4118,7 @@ func (x *Evaluation) String() string {
 func (*Evaluation) ProtoMessage() {}
 
 func (x *Evaluation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4131,7 @@ func (x *Evaluation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evaluation.ProtoReflect.Descriptor instead.
 func (*Evaluation) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{25}
+	return file_messages_commands_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Evaluation) GetHidden() bool {
@@ -4047,7 +4167,7 @@ type Variable struct {
 
 func (x *Variable) Reset() {
 	*x = Variable{}
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4059,7 +4179,7 @@ func (x *Variable) String() string {
 func (*Variable) ProtoMessage() {}
 
 func (x *Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4072,7 +4192,7 @@ func (x *Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Variable.ProtoReflect.Descriptor instead.
 func (*Variable) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{26}
+	return file_messages_commands_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Variable) GetName() string {
@@ -4113,7 +4233,7 @@ type StartWorkflow struct {
 
 func (x *StartWorkflow) Reset() {
 	*x = StartWorkflow{}
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4245,7 @@ func (x *StartWorkflow) String() string {
 func (*StartWorkflow) ProtoMessage() {}
 
 func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4258,7 @@ func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartWorkflow.ProtoReflect.Descriptor instead.
 func (*StartWorkflow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{27}
+	return file_messages_commands_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StartWorkflow) GetCall() *Enqueue {
@@ -4211,7 +4331,7 @@ type Rerun struct {
 
 func (x *Rerun) Reset() {
 	*x = Rerun{}
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4223,7 +4343,7 @@ func (x *Rerun) String() string {
 func (*Rerun) ProtoMessage() {}
 
 func (x *Rerun) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4236,7 +4356,7 @@ func (x *Rerun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rerun.ProtoReflect.Descriptor instead.
 func (*Rerun) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{28}
+	return file_messages_commands_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Rerun) GetOf() []byte {
@@ -4285,7 +4405,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4417,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4430,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{29}
+	return file_messages_commands_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Place) GetPart() uint32 {
@@ -4340,7 +4460,7 @@ type Steer struct {
 
 func (x *Steer) Reset() {
 	*x = Steer{}
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4352,7 +4472,7 @@ func (x *Steer) String() string {
 func (*Steer) ProtoMessage() {}
 
 func (x *Steer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4365,7 +4485,7 @@ func (x *Steer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steer.ProtoReflect.Descriptor instead.
 func (*Steer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{30}
+	return file_messages_commands_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Steer) GetWorkflow() []byte {
@@ -4416,7 +4536,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4428,7 +4548,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4441,7 +4561,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{31}
+	return file_messages_commands_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Answer) GetWorkflow() []byte {
@@ -4527,7 +4647,7 @@ type Ask struct {
 
 func (x *Ask) Reset() {
 	*x = Ask{}
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4539,7 +4659,7 @@ func (x *Ask) String() string {
 func (*Ask) ProtoMessage() {}
 
 func (x *Ask) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4552,7 +4672,7 @@ func (x *Ask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ask.ProtoReflect.Descriptor instead.
 func (*Ask) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{32}
+	return file_messages_commands_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Ask) GetAnswer() *Answer {
@@ -4589,7 +4709,7 @@ type AnswerSocket struct {
 
 func (x *AnswerSocket) Reset() {
 	*x = AnswerSocket{}
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4601,7 +4721,7 @@ func (x *AnswerSocket) String() string {
 func (*AnswerSocket) ProtoMessage() {}
 
 func (x *AnswerSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4614,7 +4734,7 @@ func (x *AnswerSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSocket.ProtoReflect.Descriptor instead.
 func (*AnswerSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{33}
+	return file_messages_commands_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AnswerSocket) GetSocket() string {
@@ -4649,7 +4769,7 @@ type Undelivered struct {
 
 func (x *Undelivered) Reset() {
 	*x = Undelivered{}
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4661,7 +4781,7 @@ func (x *Undelivered) String() string {
 func (*Undelivered) ProtoMessage() {}
 
 func (x *Undelivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4674,7 +4794,7 @@ func (x *Undelivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undelivered.ProtoReflect.Descriptor instead.
 func (*Undelivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{34}
+	return file_messages_commands_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Undelivered) GetCall() []byte {
@@ -4705,7 +4825,7 @@ type BeginStep struct {
 
 func (x *BeginStep) Reset() {
 	*x = BeginStep{}
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4717,7 +4837,7 @@ func (x *BeginStep) String() string {
 func (*BeginStep) ProtoMessage() {}
 
 func (x *BeginStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4730,7 +4850,7 @@ func (x *BeginStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStep.ProtoReflect.Descriptor instead.
 func (*BeginStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{35}
+	return file_messages_commands_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BeginStep) GetCall() *Enqueue {
@@ -4788,7 +4908,7 @@ type EndedStep struct {
 
 func (x *EndedStep) Reset() {
 	*x = EndedStep{}
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4800,7 +4920,7 @@ func (x *EndedStep) String() string {
 func (*EndedStep) ProtoMessage() {}
 
 func (x *EndedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4813,7 +4933,7 @@ func (x *EndedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStep.ProtoReflect.Descriptor instead.
 func (*EndedStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{36}
+	return file_messages_commands_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EndedStep) GetStep() *Step {
@@ -4905,7 +5025,7 @@ type ChildMetrics struct {
 
 func (x *ChildMetrics) Reset() {
 	*x = ChildMetrics{}
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4917,7 +5037,7 @@ func (x *ChildMetrics) String() string {
 func (*ChildMetrics) ProtoMessage() {}
 
 func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4930,7 +5050,7 @@ func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildMetrics.ProtoReflect.Descriptor instead.
 func (*ChildMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+	return file_messages_commands_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ChildMetrics) GetName() string {
@@ -4967,7 +5087,7 @@ type DiscardedAnswer struct {
 
 func (x *DiscardedAnswer) Reset() {
 	*x = DiscardedAnswer{}
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4979,7 +5099,7 @@ func (x *DiscardedAnswer) String() string {
 func (*DiscardedAnswer) ProtoMessage() {}
 
 func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4992,7 +5112,7 @@ func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedAnswer.ProtoReflect.Descriptor instead.
 func (*DiscardedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+	return file_messages_commands_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DiscardedAnswer) GetInput() uint32 {
@@ -5027,7 +5147,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5159,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5172,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{39}
+	return file_messages_commands_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -5107,7 +5227,7 @@ type PutChunk struct {
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5119,7 +5239,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5132,7 +5252,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{40}
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -5200,13 +5320,14 @@ type EnqueueBatch struct {
 	NotBefore     int64                  `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // when it is due, in microseconds; the later of the two applies
 	Tags          []string               `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`                            // KEY=VALUE, sorted
 	Policy        *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                        // as in Enqueue, for every call
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`       // from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5218,7 +5339,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5231,7 +5352,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -5325,6 +5446,13 @@ func (x *EnqueueBatch) GetPolicy() *StepPolicy {
 	return nil
 }
 
+func (x *EnqueueBatch) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // EnqueueLane applies Enqueue, EnqueueBatch and StartWorkflow commands in order, from LevelLanes on.
 // The result is Replies, with one reply for each item up to the first that stops the lane (see
 // StopsLane). An item whose ID belongs to another key scope gets its alternate ID.
@@ -5337,7 +5465,7 @@ type EnqueueLane struct {
 
 func (x *EnqueueLane) Reset() {
 	*x = EnqueueLane{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5349,7 +5477,7 @@ func (x *EnqueueLane) String() string {
 func (*EnqueueLane) ProtoMessage() {}
 
 func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5362,7 +5490,7 @@ func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueLane.ProtoReflect.Descriptor instead.
 func (*EnqueueLane) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *EnqueueLane) GetItems() []*Parcel {
@@ -5394,7 +5522,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5406,7 +5534,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5419,7 +5547,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Grant) GetSession() string {
@@ -5511,7 +5639,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5523,7 +5651,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5536,7 +5664,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Revoke) GetSession() string {
@@ -5571,7 +5699,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5711,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5724,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *EndSession) GetSession() string {
@@ -5626,7 +5754,7 @@ type ExpireSlots struct {
 
 func (x *ExpireSlots) Reset() {
 	*x = ExpireSlots{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5638,7 +5766,7 @@ func (x *ExpireSlots) String() string {
 func (*ExpireSlots) ProtoMessage() {}
 
 func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5651,7 +5779,7 @@ func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSlots.ProtoReflect.Descriptor instead.
 func (*ExpireSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExpireSlots) GetSession() string {
@@ -5687,7 +5815,7 @@ type ExpiredSlot struct {
 
 func (x *ExpiredSlot) Reset() {
 	*x = ExpiredSlot{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5699,7 +5827,7 @@ func (x *ExpiredSlot) String() string {
 func (*ExpiredSlot) ProtoMessage() {}
 
 func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5712,7 +5840,7 @@ func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredSlot.ProtoReflect.Descriptor instead.
 func (*ExpiredSlot) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExpiredSlot) GetSlot() string {
@@ -5747,7 +5875,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5759,7 +5887,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5772,7 +5900,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ForgetNode) GetNode() string {
@@ -5814,13 +5942,14 @@ type Complete struct {
 	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                        // a JSON object that maps names to stored handles
 	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"` // of a method that failed: its reads of stored maps, as a JSON list of MapRead
 	Restarts      []string               `protobuf:"bytes,640,rep,name=restarts,proto3" json:"restarts,omitempty"`                          // for each time that the slot started the attempt again, the reason; from LevelRestartNotes on
+	SetTags       []string               `protobuf:"bytes,720,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`             // KEY=VALUE sets a tag, and KEY removes it; from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5832,7 +5961,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5845,7 +5974,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Complete) GetSession() string {
@@ -6002,6 +6131,13 @@ func (x *Complete) GetRestarts() []string {
 	return nil
 }
 
+func (x *Complete) GetSetTags() []string {
+	if x != nil {
+		return x.SetTags
+	}
+	return nil
+}
+
 // CompleteBatch ends several attempts, in order; each is answered by itself. One
 // without session and slot is of those of the one before.
 type CompleteBatch struct {
@@ -6013,7 +6149,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6025,7 +6161,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6038,7 +6174,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -6060,7 +6196,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6072,7 +6208,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6085,7 +6221,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -6121,7 +6257,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6133,7 +6269,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6146,7 +6282,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -6173,7 +6309,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6185,7 +6321,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6198,7 +6334,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -6222,7 +6358,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +6370,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +6383,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -6282,7 +6418,7 @@ type SetDiskHold struct {
 
 func (x *SetDiskHold) Reset() {
 	*x = SetDiskHold{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6294,7 +6430,7 @@ func (x *SetDiskHold) String() string {
 func (*SetDiskHold) ProtoMessage() {}
 
 func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6307,7 +6443,7 @@ func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiskHold.ProtoReflect.Descriptor instead.
 func (*SetDiskHold) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetDiskHold) GetOn() bool {
@@ -6350,7 +6486,7 @@ type ConfigureProcessor struct {
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6362,7 +6498,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6375,7 +6511,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -6548,7 +6684,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6560,7 +6696,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6573,7 +6709,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -6632,7 +6768,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6644,7 +6780,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6657,7 +6793,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -6708,7 +6844,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6720,7 +6856,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6733,7 +6869,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -6777,7 +6913,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6789,7 +6925,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6802,7 +6938,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -6842,7 +6978,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6854,7 +6990,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6867,7 +7003,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -6923,7 +7059,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6935,7 +7071,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6948,7 +7084,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -7006,7 +7142,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7018,7 +7154,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7031,7 +7167,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -7277,7 +7413,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7289,7 +7425,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7302,7 +7438,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Schedule) GetCron() string {
@@ -7395,7 +7531,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7407,7 +7543,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7420,7 +7556,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -7513,7 +7649,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7525,7 +7661,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7538,7 +7674,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -7580,7 +7716,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7592,7 +7728,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7605,7 +7741,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -7691,7 +7827,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7703,7 +7839,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7716,7 +7852,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -7857,7 +7993,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7869,7 +8005,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7882,7 +8018,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -7926,7 +8062,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7938,7 +8074,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7951,7 +8087,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -8058,7 +8194,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8070,7 +8206,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8083,7 +8219,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -8124,7 +8260,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8136,7 +8272,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8149,7 +8285,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -8223,7 +8359,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8235,7 +8371,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8248,7 +8384,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -8307,7 +8443,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8319,7 +8455,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8332,7 +8468,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -8383,7 +8519,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8395,7 +8531,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8408,7 +8544,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -8454,7 +8590,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8466,7 +8602,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8479,7 +8615,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -8534,7 +8670,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8546,7 +8682,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8559,7 +8695,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -8635,7 +8771,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8647,7 +8783,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8660,7 +8796,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -8731,7 +8867,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8743,7 +8879,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8756,7 +8892,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -8785,7 +8921,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8797,7 +8933,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8810,7 +8946,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -8843,7 +8979,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8855,7 +8991,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8868,7 +9004,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -8930,7 +9066,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8942,7 +9078,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8955,7 +9091,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -8984,7 +9120,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8996,7 +9132,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9009,7 +9145,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Ingest) GetSource() string {
@@ -9086,7 +9222,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9098,7 +9234,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9111,7 +9247,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -9187,7 +9323,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9199,7 +9335,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9212,7 +9348,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -9232,7 +9368,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9244,7 +9380,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9257,7 +9393,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -9276,7 +9412,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9288,7 +9424,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9301,7 +9437,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -9327,7 +9463,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9339,7 +9475,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9352,7 +9488,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -9401,7 +9537,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9413,7 +9549,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9426,7 +9562,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -9454,7 +9590,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9466,7 +9602,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9479,7 +9615,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -9516,7 +9652,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9528,7 +9664,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9541,7 +9677,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -9630,7 +9766,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9642,7 +9778,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9655,7 +9791,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -9719,7 +9855,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9731,7 +9867,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9744,7 +9880,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -9824,7 +9960,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9836,7 +9972,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9849,7 +9985,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -9899,7 +10035,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9911,7 +10047,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9924,7 +10060,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -9952,7 +10088,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9964,7 +10100,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9977,7 +10113,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -10006,7 +10142,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10018,7 +10154,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10031,7 +10167,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -10085,7 +10221,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10097,7 +10233,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10110,7 +10246,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Changes) GetBase() string {
@@ -10300,7 +10436,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10312,7 +10448,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10325,7 +10461,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -10359,7 +10495,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10371,7 +10507,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10384,7 +10520,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -10407,7 +10543,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10419,7 +10555,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10432,7 +10568,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -10518,14 +10654,16 @@ type Request struct {
 	// Why the request could not be sent.
 	Rejected *Failure `protobuf:"bytes,23,opt,name=rejected,proto3" json:"rejected,omitempty"`
 	// In a journal, the ID of the child call that the request created.
-	Call          []byte `protobuf:"bytes,30,opt,name=call,proto3" json:"call,omitempty"`
+	Call []byte `protobuf:"bytes,30,opt,name=call,proto3" json:"call,omitempty"`
+	// How the child's run tags differ from its parent's. `KEY=VALUE` sets a tag, and `KEY` removes it.
+	RunTags       []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10537,7 +10675,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10550,7 +10688,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -10721,6 +10859,13 @@ func (x *Request) GetCall() []byte {
 	return nil
 }
 
+func (x *Request) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
 // SendCall delivers a call that a method or a turn submitted. It is never rejected. A call that
 // cannot be created fails: its durable parent is notified, or it becomes a dead letter.
 type SendCall struct {
@@ -10734,7 +10879,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10746,7 +10891,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10759,7 +10904,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -10801,7 +10946,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10813,7 +10958,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10826,7 +10971,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -10916,7 +11061,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10928,7 +11073,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10941,7 +11086,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -11072,7 +11217,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11084,7 +11229,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11097,7 +11242,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -11211,7 +11356,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11223,7 +11368,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11236,7 +11381,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -11323,14 +11468,16 @@ type StepStart struct {
 	Kind          FunctionKind           `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"` // the parent's
 	Request       uint32                 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
 	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
-	Offer         *TurnOffer             `protobuf:"bytes,5,opt,name=offer,proto3" json:"offer,omitempty"` // set if the slot may claim the parent's next turn
+	Offer         *TurnOffer             `protobuf:"bytes,5,opt,name=offer,proto3" json:"offer,omitempty"`                      // set if the slot may claim the parent's next turn
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // this and tags are what the step's own code sees
+	Tags          []string               `protobuf:"bytes,721,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11342,7 +11489,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11355,7 +11502,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -11393,6 +11540,20 @@ func (x *StepStart) GetOffer() *TurnOffer {
 	return nil
 }
 
+func (x *StepStart) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *StepStart) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 // TurnOffer has what a slot needs, besides a step's start and result, to run the parent's next turn.
 type TurnOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -11407,7 +11568,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11419,7 +11580,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11432,7 +11593,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -11480,7 +11641,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11492,7 +11653,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11505,7 +11666,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -11529,7 +11690,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11541,7 +11702,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11554,7 +11715,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -11608,7 +11769,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11620,7 +11781,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11633,7 +11794,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -11696,7 +11857,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11708,7 +11869,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11721,7 +11882,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -11772,7 +11933,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11784,7 +11945,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11797,7 +11958,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -11881,7 +12042,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11893,7 +12054,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11906,7 +12067,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -11945,7 +12106,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11957,7 +12118,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11970,7 +12131,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -12034,7 +12195,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12046,7 +12207,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12059,7 +12220,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -12088,7 +12249,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12100,7 +12261,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12113,7 +12274,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -12135,7 +12296,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12147,7 +12308,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12160,7 +12321,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -12194,7 +12355,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12206,7 +12367,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12219,7 +12380,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -12245,7 +12406,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12257,7 +12418,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12270,7 +12431,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -12334,7 +12495,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12346,7 +12507,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12359,7 +12520,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -12393,7 +12554,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12405,7 +12566,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12418,7 +12579,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -12439,7 +12600,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12451,7 +12612,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12464,7 +12625,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -12493,7 +12654,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12505,7 +12666,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12518,7 +12679,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -12553,7 +12714,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12565,7 +12726,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12578,7 +12739,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -12608,7 +12769,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12620,7 +12781,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12633,7 +12794,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -12704,7 +12865,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12716,7 +12877,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12729,7 +12890,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -12960,7 +13121,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12972,7 +13133,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12985,7 +13146,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -13014,7 +13175,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13026,7 +13187,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13039,7 +13200,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -13075,7 +13236,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13087,7 +13248,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13100,7 +13261,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -13139,7 +13300,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13151,7 +13312,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13164,7 +13325,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -13212,7 +13373,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13224,7 +13385,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13237,7 +13398,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -13258,7 +13419,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13270,7 +13431,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13283,7 +13444,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -13303,7 +13464,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13315,7 +13476,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13328,7 +13489,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -13347,7 +13508,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13359,7 +13520,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13372,7 +13533,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -13388,7 +13549,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13400,7 +13561,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13413,7 +13574,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13459,7 +13620,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13471,7 +13632,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13484,7 +13645,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *By) GetUser() string {
@@ -13562,7 +13723,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13574,7 +13735,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13587,7 +13748,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Function) GetName() string {
@@ -13695,7 +13856,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13707,7 +13868,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13720,7 +13881,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Parameter) GetName() string {
@@ -13781,7 +13942,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13793,7 +13954,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13806,7 +13967,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Update) GetKind() Kind {
@@ -13914,7 +14075,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13926,7 +14087,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13939,7 +14100,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -13990,7 +14151,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14002,7 +14163,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14015,7 +14176,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -14050,7 +14211,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14062,7 +14223,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14075,7 +14236,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -14109,7 +14270,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14121,7 +14282,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14134,7 +14295,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -14203,7 +14364,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14215,7 +14376,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14228,7 +14389,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -14294,7 +14455,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14306,7 +14467,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14319,7 +14480,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -14361,7 +14522,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14373,7 +14534,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14386,7 +14547,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -14416,7 +14577,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14428,7 +14589,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14441,7 +14602,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14487,7 +14648,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14499,7 +14660,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14512,7 +14673,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -14567,7 +14728,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14579,7 +14740,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14592,7 +14753,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -14614,7 +14775,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14626,7 +14787,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14639,7 +14800,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14673,7 +14834,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14685,7 +14846,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14698,7 +14859,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14719,7 +14880,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14731,7 +14892,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14744,7 +14905,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14781,7 +14942,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14793,7 +14954,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14806,7 +14967,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -14841,7 +15002,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14853,7 +15014,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14866,7 +15027,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -14895,7 +15056,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14907,7 +15068,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14920,7 +15081,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -14948,7 +15109,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14960,7 +15121,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14973,7 +15134,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Point) GetX() int32 {
@@ -15005,7 +15166,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15017,7 +15178,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15030,7 +15191,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -15111,7 +15272,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15123,7 +15284,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15136,7 +15297,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Report) GetNode() string {
@@ -15202,7 +15363,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15214,7 +15375,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15227,7 +15388,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -15335,7 +15496,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15347,7 +15508,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15360,7 +15521,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15409,7 +15570,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15421,7 +15582,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15434,7 +15595,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15455,7 +15616,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15467,7 +15628,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15480,7 +15641,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15500,7 +15661,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15512,7 +15673,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15525,7 +15686,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15549,7 +15710,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15561,7 +15722,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15574,7 +15735,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Replica) GetNode() string {
@@ -15625,7 +15786,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15637,7 +15798,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15650,7 +15811,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15707,7 +15868,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15719,7 +15880,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15732,7 +15893,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15816,7 +15977,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15828,7 +15989,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15841,7 +16002,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Location) GetPath() string {
@@ -15895,7 +16056,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15907,7 +16068,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15920,7 +16081,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -16101,7 +16262,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16113,7 +16274,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16126,7 +16287,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -16146,7 +16307,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16158,7 +16319,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16171,7 +16332,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -16194,7 +16355,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16206,7 +16367,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16219,7 +16380,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -16269,7 +16430,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16281,7 +16442,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16294,7 +16455,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -16336,7 +16497,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16348,7 +16509,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16361,7 +16522,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -16389,7 +16550,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16401,7 +16562,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16414,7 +16575,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16450,7 +16611,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16462,7 +16623,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16475,7 +16636,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16523,7 +16684,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16535,7 +16696,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16548,7 +16709,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16640,14 +16801,16 @@ type Start struct {
 	HomeWait      int64                  `protobuf:"varint,292,opt,name=home_wait,json=homeWait,proto3" json:"home_wait,omitempty"`       // milliseconds that the call may wait at this slot, which is its actor's home; otherwise 0
 	Claimed       bool                   `protobuf:"varint,570,opt,name=claimed,proto3" json:"claimed,omitempty"`                         // the slot has started this turn already
 	Canary        bool                   `protobuf:"varint,210,opt,name=canary,proto3" json:"canary,omitempty"`                           // code is that of a canary
-	Spacings      []*Spacing             `protobuf:"bytes,760,rep,name=spacings,proto3" json:"spacings,omitempty"`                        // the rate limits that apply to the start of this attempt
+	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`           // this and tags are what the code sees; a step has its parent's here
+	Tags          []string               `protobuf:"bytes,721,rep,name=tags,proto3" json:"tags,omitempty"`
+	Spacings      []*Spacing             `protobuf:"bytes,760,rep,name=spacings,proto3" json:"spacings,omitempty"` // the rate limits that apply to the start of this attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16659,7 +16822,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16672,7 +16835,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Start) GetSession() string {
@@ -16934,6 +17097,20 @@ func (x *Start) GetCanary() bool {
 	return false
 }
 
+func (x *Start) GetRunTags() *RunTags {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *Start) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 func (x *Start) GetSpacings() []*Spacing {
 	if x != nil {
 		return x.Spacings
@@ -16954,7 +17131,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16966,7 +17143,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16979,7 +17156,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -17017,7 +17194,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17029,7 +17206,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17042,7 +17219,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Abort) GetSession() string {
@@ -17093,7 +17270,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17105,7 +17282,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17118,7 +17295,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -17166,7 +17343,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17178,7 +17355,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17191,7 +17368,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -17261,7 +17438,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17273,7 +17450,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17286,7 +17463,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17324,7 +17501,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17336,7 +17513,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17349,7 +17526,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17382,7 +17559,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17394,7 +17571,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17407,7 +17584,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17428,7 +17605,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17440,7 +17617,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17453,7 +17630,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17481,7 +17658,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17493,7 +17670,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17506,7 +17683,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17536,7 +17713,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17548,7 +17725,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17561,7 +17738,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17593,7 +17770,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17605,7 +17782,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17618,7 +17795,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17665,7 +17842,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17677,7 +17854,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17690,7 +17867,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17755,7 +17932,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17767,7 +17944,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17780,7 +17957,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17807,7 +17984,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17819,7 +17996,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17832,7 +18009,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -17852,7 +18029,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17864,7 +18041,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17877,7 +18054,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -17897,7 +18074,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17909,7 +18086,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17922,7 +18099,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -17941,7 +18118,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17953,7 +18130,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17966,7 +18143,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -17979,7 +18156,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17991,7 +18168,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18004,7 +18181,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -18033,7 +18210,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18045,7 +18222,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18058,7 +18235,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -18116,7 +18293,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18128,7 +18305,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18141,7 +18318,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *AppSocket) GetName() string {
@@ -18175,7 +18352,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18187,7 +18364,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18200,7 +18377,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -18244,7 +18421,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18256,7 +18433,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18269,7 +18446,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18318,7 +18495,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18330,7 +18507,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18343,7 +18520,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18420,7 +18597,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18432,7 +18609,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18445,7 +18622,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18474,7 +18651,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18486,7 +18663,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18499,7 +18676,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18519,7 +18696,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18531,7 +18708,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18544,7 +18721,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18567,7 +18744,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18579,7 +18756,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18592,7 +18769,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18635,7 +18812,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18647,7 +18824,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18660,7 +18837,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18722,7 +18899,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xfb\x13\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe5\x14\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18826,7 +19003,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0eneeded_version\x18\x90\x03 \x01(\tR\rneededVersion\x12$\n" +
 	"\rtried_version\x18\x91\x03 \x01(\tR\ftriedVersion\x12 \n" +
 	"\vrepaired_as\x18\xe2\x04 \x01(\fR\n" +
-	"repairedAs\"\xa5\x04\n" +
+	"repairedAs\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x1a\n" +
+	"\bset_tags\x18\xd1\x05 \x03(\tR\asetTags\x12\x1e\n" +
+	"\n" +
+	"hides_tags\x18\xd2\x05 \x01(\bR\thidesTags\"=\n" +
+	"\aRunTags\x12\x14\n" +
+	"\x05pairs\x18\x01 \x03(\tR\x05pairs\x12\x1c\n" +
+	"\tprotected\x18\x02 \x01(\rR\tprotected\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -18849,11 +19033,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"supervised\x18\x82\x01 \x01(\bR\n" +
 	"supervised\x125\n" +
 	"\tinherited\x18\x83\x01 \x01(\v2\x16.flow.v1.InheritedCodeR\tinherited\x12+\n" +
-	"\aclosure\x18\x8c\x01 \x01(\v2\x10.flow.v1.ClosureR\aclosure\"C\n" +
+	"\aclosure\x18\x8c\x01 \x01(\v2\x10.flow.v1.ClosureR\aclosure\"X\n" +
 	"\aClosure\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x10\n" +
-	"\x03tag\x18\x03 \x01(\rR\x03tag\"E\n" +
+	"\x03tag\x18\x03 \x01(\rR\x03tag\x12\x13\n" +
+	"\x04tags\x18\xd0\x05 \x03(\tR\x04tags\"E\n" +
 	"\rInheritedCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\"x\n" +
@@ -18886,7 +19071,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bquestion\x18\a \x01(\fR\bquestion\x12\x1d\n" +
 	"\n" +
 	"has_schema\x18\b \x01(\bR\thasSchema\x12\x16\n" +
-	"\x06schema\x18\t \x01(\tR\x06schema\"\xb6\x05\n" +
+	"\x06schema\x18\t \x01(\tR\x06schema\"\xe4\x05\n" +
 	"\aArrival\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18919,7 +19104,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\targuments\x18) \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x1f\n" +
 	"\vrouting_key\x18* \x01(\tR\n" +
 	"routingKey\x12\x14\n" +
-	"\x05trace\x18F \x01(\fR\x05trace\"\xf3\x03\n" +
+	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\"\xa1\x04\n" +
 	"\aEnqueue\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x120\n" +
@@ -18943,7 +19129,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"not_before\x18Q \x01(\x03R\tnotBefore\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1b\n" +
-	"\bblocking\x18\x82\x01 \x01(\bR\bblocking:\f\x8a\xb5\x18\b\b\x01\x10\x01\x18\x01 \x01\"\x85\x03\n" +
+	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x01\x10\x01\x18\x01 \x01\"\xb3\x03\n" +
 	"\x06Arrive\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18964,7 +19151,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05owner\x18\f \x01(\tR\x05owner\x12\x1a\n" +
 	"\bpriority\x18\r \x01(\x05R\bpriority\x12\x12\n" +
 	"\x04hops\x18\x0e \x01(\rR\x04hops\x12\x14\n" +
-	"\x05trace\x18F \x01(\fR\x05trace:\f\x8a\xb5\x18\b\b\x0e\x10\x01\x18\x00 \x01\"\x96\x01\n" +
+	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x0e\x10\x01\x18\x00 \x01\"\x96\x01\n" +
 	"\x0eConfigureQueue\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -18980,7 +19168,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\abinding\x18\x02 \x01(\v2\x10.flow.v1.BindingR\abinding\x12\x12\n" +
 	"\x04gone\x18\x03 \x01(\bR\x04gone:\f\x8a\xb5\x18\b\b\x18\x10\x01\x18\x00 \x01\"1\n" +
 	"\vRemoveQueue\x12\x14\n" +
-	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\xf2\x01\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\xa0\x02\n" +
 	"\aPublish\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x1f\n" +
@@ -18990,7 +19178,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acontent\x18\x05 \x01(\fR\acontent\x12\x14\n" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x1a\n" +
 	"\bpriority\x18\a \x01(\x05R\bpriority\x12\x14\n" +
-	"\x05trace\x18F \x01(\fR\x05trace:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
+	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
 	"\x06FanOut\x12*\n" +
 	"\apublish\x18\x01 \x01(\v2\x10.flow.v1.PublishR\apublish\x12%\n" +
 	"\x06copies\x18\x02 \x03(\v2\r.flow.v1.CopyR\x06copies:\f\x8a\xb5\x18\b\b\x13\x10\x01\x18\x00 \x01\"B\n" +
@@ -19132,7 +19321,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06client\x18\x05 \x01(\bR\x06client\x12\x14\n" +
 	"\x05blobs\x18\x06 \x01(\fR\x05blobs\x12\x1d\n" +
 	"\n" +
-	"join_token\x18\a \x01(\tR\tjoinToken:\x14\x8a\xb5\x18\x10\b\x1f\x10\x01\x18\x01 \x01*\x06client\"\x88\x03\n" +
+	"join_token\x18\a \x01(\tR\tjoinToken:\x14\x8a\xb5\x18\x10\b\x1f\x10\x01\x18\x01 \x01*\x06client\"\xb6\x03\n" +
 	"\fEnqueueBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\fR\x05first\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x120\n" +
@@ -19147,7 +19336,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18Q \x01(\x03R\tnotBefore\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
-	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy:\f\x8a\xb5\x18\b\b\x02\x10\x01\x18\x01 \x01\"B\n" +
+	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x02\x10\x01\x18\x01 \x01\"B\n" +
 	"\vEnqueueLane\x12%\n" +
 	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\xb4\x02\n" +
 	"\x05Grant\x12\x18\n" +
@@ -19183,7 +19373,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xb5\x05\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xd1\x05\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -19209,7 +19399,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12\"\n" +
 	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries\x12\x1b\n" +
-	"\brestarts\x18\x80\x05 \x03(\tR\brestarts:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
+	"\brestarts\x18\x80\x05 \x03(\tR\brestarts\x12\x1a\n" +
+	"\bset_tags\x18\xd0\x05 \x03(\tR\asetTags:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
 	"\rCompleteBatch\x12/\n" +
 	"\tcompletes\x18\x01 \x03(\v2\x11.flow.v1.CompleteR\tcompletes:\f\x8a\xb5\x18\b\b\r\x10\x01\x18\x00 \x01\"X\n" +
 	"\x06Cancel\x12\x12\n" +
@@ -19614,7 +19805,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x03R\x05after\x12\x14\n" +
 	"\x05every\x18\x03 \x01(\x03R\x05every\x12\x16\n" +
-	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xb5\x05\n" +
+	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xd1\x05\n" +
 	"\aRequest\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.flow.v1.RequestKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
@@ -19641,7 +19832,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04name\x18\x15 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x16 \x01(\rR\tpartition\x12,\n" +
 	"\brejected\x18\x17 \x01(\v2\x10.flow.v1.FailureR\brejected\x12\x12\n" +
-	"\x04call\x18\x1e \x01(\fR\x04callB\n" +
+	"\x04call\x18\x1e \x01(\fR\x04call\x12\x1a\n" +
+	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTagsB\n" +
 	"\n" +
 	"\b_refusal\"u\n" +
 	"\bSendCall\x12$\n" +
@@ -19700,13 +19892,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\rR\aversion\x12'\n" +
 	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\x12\x19\n" +
 	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\x12(\n" +
-	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\"\xa6\x01\n" +
+	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\"\xe9\x01\n" +
 	"\tStepStart\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\rR\arequest\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12(\n" +
-	"\x05offer\x18\x05 \x01(\v2\x12.flow.v1.TurnOfferR\x05offer\"\x8a\x01\n" +
+	"\x05offer\x18\x05 \x01(\v2\x12.flow.v1.TurnOfferR\x05offer\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x13\n" +
+	"\x04tags\x18\xd1\x05 \x03(\tR\x04tags\"\x8a\x01\n" +
 	"\tTurnOffer\x12\x14\n" +
 	"\x05input\x18\x01 \x01(\rR\x05input\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x1c\n" +
@@ -20125,7 +20319,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xeb\b\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xae\t\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -20168,7 +20362,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
 	"\thome_wait\x18\xa4\x02 \x01(\x03R\bhomeWait\x12\x19\n" +
 	"\aclaimed\x18\xba\x04 \x01(\bR\aclaimed\x12\x17\n" +
-	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary\x12-\n" +
+	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary\x12,\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x13\n" +
+	"\x04tags\x18\xd1\x05 \x03(\tR\x04tags\x12-\n" +
 	"\bspacings\x18\xf8\x05 \x03(\v2\x10.flow.v1.SpacingR\bspacings:\x04\x90\xb5\x18\x01\"R\n" +
 	"\aSpacing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1a\n" +
@@ -20423,7 +20619,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 209)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 210)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20443,222 +20639,223 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Failure)(nil),             // 15: flow.v1.Failure
 	(*Event)(nil),               // 16: flow.v1.Event
 	(*Call)(nil),                // 17: flow.v1.Call
-	(*Step)(nil),                // 18: flow.v1.Step
-	(*Closure)(nil),             // 19: flow.v1.Closure
-	(*InheritedCode)(nil),       // 20: flow.v1.InheritedCode
-	(*Loop)(nil),                // 21: flow.v1.Loop
-	(*StepPolicy)(nil),          // 22: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 23: flow.v1.Awaited
-	(*Arrival)(nil),             // 24: flow.v1.Arrival
-	(*Enqueue)(nil),             // 25: flow.v1.Enqueue
-	(*Arrive)(nil),              // 26: flow.v1.Arrive
-	(*ConfigureQueue)(nil),      // 27: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 28: flow.v1.Binding
-	(*Bind)(nil),                // 29: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 30: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 31: flow.v1.Publish
-	(*FanOut)(nil),              // 32: flow.v1.FanOut
-	(*Copy)(nil),                // 33: flow.v1.Copy
-	(*RedriveDead)(nil),         // 34: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 35: flow.v1.DropDead
-	(*EditDead)(nil),            // 36: flow.v1.EditDead
-	(*Part)(nil),                // 37: flow.v1.Part
-	(*Evaluation)(nil),          // 38: flow.v1.Evaluation
-	(*Variable)(nil),            // 39: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 40: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 41: flow.v1.Rerun
-	(*Place)(nil),               // 42: flow.v1.Place
-	(*Steer)(nil),               // 43: flow.v1.Steer
-	(*Answer)(nil),              // 44: flow.v1.Answer
-	(*Ask)(nil),                 // 45: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 46: flow.v1.AnswerSocket
-	(*Undelivered)(nil),         // 47: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 48: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 49: flow.v1.EndedStep
-	(*ChildMetrics)(nil),        // 50: flow.v1.ChildMetrics
-	(*DiscardedAnswer)(nil),     // 51: flow.v1.DiscardedAnswer
-	(*Throttle)(nil),            // 52: flow.v1.Throttle
-	(*PutChunk)(nil),            // 53: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 54: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 55: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 56: flow.v1.Grant
-	(*Revoke)(nil),              // 57: flow.v1.Revoke
-	(*EndSession)(nil),          // 58: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 59: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 60: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 61: flow.v1.ForgetNode
-	(*Complete)(nil),            // 62: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 63: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 64: flow.v1.Cancel
-	(*BlockParent)(nil),         // 65: flow.v1.BlockParent
-	(*Tick)(nil),                // 66: flow.v1.Tick
-	(*ClockGap)(nil),            // 67: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 68: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 69: flow.v1.ConfigureProcessor
-	(*QueueRouting)(nil),        // 70: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 71: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 72: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 73: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 74: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 75: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 76: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 77: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 78: flow.v1.ScheduleState
-	(*Leap)(nil),                // 79: flow.v1.Leap
-	(*FireSchedule)(nil),        // 80: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 81: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 82: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 83: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 84: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 85: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 86: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 87: flow.v1.Backfill
-	(*Ticked)(nil),              // 88: flow.v1.Ticked
-	(*Retention)(nil),           // 89: flow.v1.Retention
-	(*PlugTo)(nil),              // 90: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 91: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 92: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 93: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 94: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 95: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 96: flow.v1.Ingest
-	(*IngestItem)(nil),          // 97: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 98: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 99: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 100: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 101: flow.v1.Deliver
-	(*Parcel)(nil),              // 102: flow.v1.Parcel
-	(*Delivered)(nil),           // 103: flow.v1.Delivered
-	(*KeyRules)(nil),            // 104: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 105: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 106: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 107: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 108: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 109: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 110: flow.v1.RemoveClass
-	(*Changes)(nil),             // 111: flow.v1.Changes
-	(*AskReply)(nil),            // 112: flow.v1.AskReply
-	(*JournalRef)(nil),          // 113: flow.v1.JournalRef
-	(*Reminder)(nil),            // 114: flow.v1.Reminder
-	(*Request)(nil),             // 115: flow.v1.Request
-	(*SendCall)(nil),            // 116: flow.v1.SendCall
-	(*AppendItems)(nil),         // 117: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 118: flow.v1.TurnInput
-	(*Turn)(nil),                // 119: flow.v1.Turn
-	(*TurnStart)(nil),           // 120: flow.v1.TurnStart
-	(*StepStart)(nil),           // 121: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 122: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 123: flow.v1.Orphan
-	(*RerunCall)(nil),           // 124: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 125: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 126: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 127: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 128: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 129: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 130: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 131: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 132: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 133: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 134: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 135: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 136: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 137: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 138: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 139: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 140: flow.v1.Found
-	(*NodeInfo)(nil),            // 141: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 142: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 143: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 144: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 145: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 146: flow.v1.EndRepair
-	(*SetForming)(nil),          // 147: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 148: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 149: flow.v1.Rebalance
-	(*Create)(nil),              // 150: flow.v1.Create
-	(*By)(nil),                  // 151: flow.v1.By
-	(*Function)(nil),            // 152: flow.v1.Function
-	(*Parameter)(nil),           // 153: flow.v1.Parameter
-	(*Update)(nil),              // 154: flow.v1.Update
-	(*Delete)(nil),              // 155: flow.v1.Delete
-	(*StoreCommit)(nil),         // 156: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 157: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 158: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 159: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 160: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 161: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 162: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 163: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 164: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 165: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 166: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 167: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 168: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 169: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 170: flow.v1.SocketPlace
-	(*Point)(nil),               // 171: flow.v1.Point
-	(*ModelChange)(nil),         // 172: flow.v1.ModelChange
-	(*Report)(nil),              // 173: flow.v1.Report
-	(*DeploymentReport)(nil),    // 174: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 175: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 176: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 177: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 178: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 179: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 180: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 181: flow.v1.ErrorInfo
-	(*Location)(nil),            // 182: flow.v1.Location
-	(*Reply)(nil),               // 183: flow.v1.Reply
-	(*Replies)(nil),             // 184: flow.v1.Replies
-	(*ChunkPut)(nil),            // 185: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 186: flow.v1.Enqueued
-	(*Changed)(nil),             // 187: flow.v1.Changed
-	(*Deliveries)(nil),          // 188: flow.v1.Deliveries
-	(*Completed)(nil),           // 189: flow.v1.Completed
-	(*CallReply)(nil),           // 190: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 191: flow.v1.DeadLetter
-	(*Start)(nil),               // 192: flow.v1.Start
-	(*Spacing)(nil),             // 193: flow.v1.Spacing
-	(*Abort)(nil),               // 194: flow.v1.Abort
-	(*ImportActors)(nil),        // 195: flow.v1.ImportActors
-	(*ActorData)(nil),           // 196: flow.v1.ActorData
-	(*DueReminder)(nil),         // 197: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 198: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 199: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 200: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 201: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 202: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 203: flow.v1.MapInfo
-	(*MapRange)(nil),            // 204: flow.v1.MapRange
-	(*MapPage)(nil),             // 205: flow.v1.MapPage
-	(*Notified)(nil),            // 206: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 207: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 208: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 209: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 210: flow.v1.Ended
-	(*Manifest)(nil),            // 211: flow.v1.Manifest
-	(*AppSocket)(nil),           // 212: flow.v1.AppSocket
-	(*Progress)(nil),            // 213: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 214: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 215: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 216: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 217: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 218: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 219: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 220: flow.v1.LeaseBlobs
-	nil,                         // 221: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 222: flow.v1.FunctionKind
-	(*Code)(nil),                // 223: flow.v1.Code
-	(*ExternalCode)(nil),        // 224: flow.v1.ExternalCode
-	(*Object)(nil),              // 225: flow.v1.Object
-	(*Setting)(nil),             // 226: flow.v1.Setting
-	(*Webhook)(nil),             // 227: flow.v1.Webhook
-	(ArgumentKind)(0),           // 228: flow.v1.ArgumentKind
-	(Kind)(0),                   // 229: flow.v1.Kind
-	(*StoredCommit)(nil),        // 230: flow.v1.StoredCommit
-	(*Socket)(nil),              // 231: flow.v1.Socket
-	(*BuildProblem)(nil),        // 232: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 233: flow.v1.BackupStatus
+	(*RunTags)(nil),             // 18: flow.v1.RunTags
+	(*Step)(nil),                // 19: flow.v1.Step
+	(*Closure)(nil),             // 20: flow.v1.Closure
+	(*InheritedCode)(nil),       // 21: flow.v1.InheritedCode
+	(*Loop)(nil),                // 22: flow.v1.Loop
+	(*StepPolicy)(nil),          // 23: flow.v1.StepPolicy
+	(*Awaited)(nil),             // 24: flow.v1.Awaited
+	(*Arrival)(nil),             // 25: flow.v1.Arrival
+	(*Enqueue)(nil),             // 26: flow.v1.Enqueue
+	(*Arrive)(nil),              // 27: flow.v1.Arrive
+	(*ConfigureQueue)(nil),      // 28: flow.v1.ConfigureQueue
+	(*Binding)(nil),             // 29: flow.v1.Binding
+	(*Bind)(nil),                // 30: flow.v1.Bind
+	(*RemoveQueue)(nil),         // 31: flow.v1.RemoveQueue
+	(*Publish)(nil),             // 32: flow.v1.Publish
+	(*FanOut)(nil),              // 33: flow.v1.FanOut
+	(*Copy)(nil),                // 34: flow.v1.Copy
+	(*RedriveDead)(nil),         // 35: flow.v1.RedriveDead
+	(*DropDead)(nil),            // 36: flow.v1.DropDead
+	(*EditDead)(nil),            // 37: flow.v1.EditDead
+	(*Part)(nil),                // 38: flow.v1.Part
+	(*Evaluation)(nil),          // 39: flow.v1.Evaluation
+	(*Variable)(nil),            // 40: flow.v1.Variable
+	(*StartWorkflow)(nil),       // 41: flow.v1.StartWorkflow
+	(*Rerun)(nil),               // 42: flow.v1.Rerun
+	(*Place)(nil),               // 43: flow.v1.Place
+	(*Steer)(nil),               // 44: flow.v1.Steer
+	(*Answer)(nil),              // 45: flow.v1.Answer
+	(*Ask)(nil),                 // 46: flow.v1.Ask
+	(*AnswerSocket)(nil),        // 47: flow.v1.AnswerSocket
+	(*Undelivered)(nil),         // 48: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 49: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 50: flow.v1.EndedStep
+	(*ChildMetrics)(nil),        // 51: flow.v1.ChildMetrics
+	(*DiscardedAnswer)(nil),     // 52: flow.v1.DiscardedAnswer
+	(*Throttle)(nil),            // 53: flow.v1.Throttle
+	(*PutChunk)(nil),            // 54: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 55: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 56: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 57: flow.v1.Grant
+	(*Revoke)(nil),              // 58: flow.v1.Revoke
+	(*EndSession)(nil),          // 59: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 60: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 61: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 62: flow.v1.ForgetNode
+	(*Complete)(nil),            // 63: flow.v1.Complete
+	(*CompleteBatch)(nil),       // 64: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 65: flow.v1.Cancel
+	(*BlockParent)(nil),         // 66: flow.v1.BlockParent
+	(*Tick)(nil),                // 67: flow.v1.Tick
+	(*ClockGap)(nil),            // 68: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 69: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 70: flow.v1.ConfigureProcessor
+	(*QueueRouting)(nil),        // 71: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 72: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 73: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 74: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 75: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 76: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 77: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 78: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 79: flow.v1.ScheduleState
+	(*Leap)(nil),                // 80: flow.v1.Leap
+	(*FireSchedule)(nil),        // 81: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 82: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 83: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 84: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 85: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 86: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 87: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 88: flow.v1.Backfill
+	(*Ticked)(nil),              // 89: flow.v1.Ticked
+	(*Retention)(nil),           // 90: flow.v1.Retention
+	(*PlugTo)(nil),              // 91: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 92: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 93: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 94: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 95: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 96: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 97: flow.v1.Ingest
+	(*IngestItem)(nil),          // 98: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 99: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 100: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 101: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 102: flow.v1.Deliver
+	(*Parcel)(nil),              // 103: flow.v1.Parcel
+	(*Delivered)(nil),           // 104: flow.v1.Delivered
+	(*KeyRules)(nil),            // 105: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 106: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 107: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 108: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 109: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 110: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 111: flow.v1.RemoveClass
+	(*Changes)(nil),             // 112: flow.v1.Changes
+	(*AskReply)(nil),            // 113: flow.v1.AskReply
+	(*JournalRef)(nil),          // 114: flow.v1.JournalRef
+	(*Reminder)(nil),            // 115: flow.v1.Reminder
+	(*Request)(nil),             // 116: flow.v1.Request
+	(*SendCall)(nil),            // 117: flow.v1.SendCall
+	(*AppendItems)(nil),         // 118: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 119: flow.v1.TurnInput
+	(*Turn)(nil),                // 120: flow.v1.Turn
+	(*TurnStart)(nil),           // 121: flow.v1.TurnStart
+	(*StepStart)(nil),           // 122: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 123: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 124: flow.v1.Orphan
+	(*RerunCall)(nil),           // 125: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 126: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 127: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 128: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 129: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 130: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 131: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 132: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 133: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 134: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 135: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 136: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 137: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 138: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 139: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 140: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 141: flow.v1.Found
+	(*NodeInfo)(nil),            // 142: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 143: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 144: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 145: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 146: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 147: flow.v1.EndRepair
+	(*SetForming)(nil),          // 148: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 149: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 150: flow.v1.Rebalance
+	(*Create)(nil),              // 151: flow.v1.Create
+	(*By)(nil),                  // 152: flow.v1.By
+	(*Function)(nil),            // 153: flow.v1.Function
+	(*Parameter)(nil),           // 154: flow.v1.Parameter
+	(*Update)(nil),              // 155: flow.v1.Update
+	(*Delete)(nil),              // 156: flow.v1.Delete
+	(*StoreCommit)(nil),         // 157: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 158: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 159: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 160: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 161: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 162: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 163: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 164: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 165: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 166: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 167: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 168: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 169: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 170: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 171: flow.v1.SocketPlace
+	(*Point)(nil),               // 172: flow.v1.Point
+	(*ModelChange)(nil),         // 173: flow.v1.ModelChange
+	(*Report)(nil),              // 174: flow.v1.Report
+	(*DeploymentReport)(nil),    // 175: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 176: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 177: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 178: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 179: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 180: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 181: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 182: flow.v1.ErrorInfo
+	(*Location)(nil),            // 183: flow.v1.Location
+	(*Reply)(nil),               // 184: flow.v1.Reply
+	(*Replies)(nil),             // 185: flow.v1.Replies
+	(*ChunkPut)(nil),            // 186: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 187: flow.v1.Enqueued
+	(*Changed)(nil),             // 188: flow.v1.Changed
+	(*Deliveries)(nil),          // 189: flow.v1.Deliveries
+	(*Completed)(nil),           // 190: flow.v1.Completed
+	(*CallReply)(nil),           // 191: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 192: flow.v1.DeadLetter
+	(*Start)(nil),               // 193: flow.v1.Start
+	(*Spacing)(nil),             // 194: flow.v1.Spacing
+	(*Abort)(nil),               // 195: flow.v1.Abort
+	(*ImportActors)(nil),        // 196: flow.v1.ImportActors
+	(*ActorData)(nil),           // 197: flow.v1.ActorData
+	(*DueReminder)(nil),         // 198: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 199: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 200: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 201: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 202: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 203: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 204: flow.v1.MapInfo
+	(*MapRange)(nil),            // 205: flow.v1.MapRange
+	(*MapPage)(nil),             // 206: flow.v1.MapPage
+	(*Notified)(nil),            // 207: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 208: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 209: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 210: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 211: flow.v1.Ended
+	(*Manifest)(nil),            // 212: flow.v1.Manifest
+	(*AppSocket)(nil),           // 213: flow.v1.AppSocket
+	(*Progress)(nil),            // 214: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 215: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 216: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 217: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 218: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 219: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 220: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 221: flow.v1.LeaseBlobs
+	nil,                         // 222: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 223: flow.v1.FunctionKind
+	(*Code)(nil),                // 224: flow.v1.Code
+	(*ExternalCode)(nil),        // 225: flow.v1.ExternalCode
+	(*Object)(nil),              // 226: flow.v1.Object
+	(*Setting)(nil),             // 227: flow.v1.Setting
+	(*Webhook)(nil),             // 228: flow.v1.Webhook
+	(ArgumentKind)(0),           // 229: flow.v1.ArgumentKind
+	(Kind)(0),                   // 230: flow.v1.Kind
+	(*StoredCommit)(nil),        // 231: flow.v1.StoredCommit
+	(*Socket)(nil),              // 232: flow.v1.Socket
+	(*BuildProblem)(nil),        // 233: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 234: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20668,228 +20865,236 @@ var file_messages_commands_proto_depIdxs = []int32{
 	16,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
 	15,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
 	13,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	18,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
-	23,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	41,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	19,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
+	24,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	42,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	222, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	213, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	22,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	22,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	21,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	20,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	19,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
-	2,   // 18: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	13,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	13,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	22,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	89,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	28,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	13,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	31,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	33,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	13,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 28: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	13,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	22,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	38,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	39,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 33: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	25,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	37,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	41,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	42,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	44,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	25,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	18,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
-	44,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	25,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	18,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	18,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	15,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	40,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	50,  // 48: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	13,  // 49: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	22,  // 50: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	102, // 51: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 52: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	60,  // 53: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 54: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	15,  // 55: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	14,  // 56: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	111, // 57: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	213, // 58: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	62,  // 59: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	223, // 60: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	72,  // 61: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	70,  // 62: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	71,  // 63: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	71,  // 64: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	223, // 65: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	90,  // 66: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	91,  // 67: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	153, // 68: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	89,  // 69: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	77,  // 70: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	222, // 71: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	104, // 72: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	77,  // 73: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	79,  // 74: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	13,  // 75: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	82,  // 76: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	13,  // 77: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	81,  // 78: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	85,  // 79: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	82,  // 80: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	81,  // 81: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	181, // 82: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	94,  // 83: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	97,  // 84: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	25,  // 85: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	54,  // 86: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	31,  // 87: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	97,  // 88: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	102, // 89: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	107, // 90: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	151, // 91: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	115, // 92: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	114, // 93: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	201, // 94: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	23,  // 95: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 96: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	113, // 97: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	113, // 98: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	113, // 99: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	112, // 100: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	51,  // 101: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	15,  // 102: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 103: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 104: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	22,  // 105: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 106: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	25,  // 107: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	18,  // 108: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 109: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 110: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 111: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	118, // 112: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	115, // 113: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	51,  // 114: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	119, // 115: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	119, // 116: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	121, // 117: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	222, // 118: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	122, // 119: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	25,  // 120: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	128, // 121: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 122: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	126, // 123: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	135, // 124: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	151, // 125: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	141, // 126: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	221, // 127: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	224, // 128: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	224, // 129: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	141, // 130: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	225, // 131: flow.v1.Create.object:type_name -> flow.v1.Object
-	152, // 132: flow.v1.Create.functions:type_name -> flow.v1.Function
-	212, // 133: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	151, // 134: flow.v1.Create.by:type_name -> flow.v1.By
-	153, // 135: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	222, // 136: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	226, // 137: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	227, // 138: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	228, // 139: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	229, // 140: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	225, // 141: flow.v1.Update.object:type_name -> flow.v1.Object
-	152, // 142: flow.v1.Update.functions:type_name -> flow.v1.Function
-	212, // 143: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	151, // 144: flow.v1.Update.by:type_name -> flow.v1.By
-	161, // 145: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	229, // 146: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	151, // 147: flow.v1.Delete.by:type_name -> flow.v1.By
-	230, // 148: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	151, // 149: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	151, // 150: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	151, // 151: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	229, // 152: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	200, // 153: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	151, // 154: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	181, // 155: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	231, // 156: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	231, // 157: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	161, // 158: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	151, // 159: flow.v1.Rollback.by:type_name -> flow.v1.By
-	151, // 160: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	167, // 161: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	172, // 162: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	151, // 163: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	170, // 164: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	171, // 165: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	150, // 166: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	154, // 167: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	155, // 168: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	174, // 169: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	225, // 170: flow.v1.Report.workers:type_name -> flow.v1.Object
-	211, // 171: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	232, // 172: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	211, // 173: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	179, // 174: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	233, // 175: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	179, // 176: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 177: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	182, // 178: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	181, // 179: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	186, // 180: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	187, // 181: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	189, // 182: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	190, // 183: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	184, // 184: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	185, // 185: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	199, // 186: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	88,  // 187: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	216, // 188: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	183, // 189: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 190: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	225, // 191: flow.v1.Changed.object:type_name -> flow.v1.Object
-	188, // 192: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	225, // 193: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 194: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 195: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	126, // 196: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	129, // 197: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 198: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 199: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 200: flow.v1.Start.again:type_name -> flow.v1.Again
-	223, // 201: flow.v1.Start.code:type_name -> flow.v1.Code
-	222, // 202: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	120, // 203: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	203, // 204: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	193, // 205: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	196, // 206: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	197, // 207: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	201, // 208: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 209: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	198, // 210: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	202, // 211: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	202, // 212: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	78,  // 213: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 214: flow.v1.Ended.call:type_name -> flow.v1.Call
-	152, // 215: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	212, // 216: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	211, // 217: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	231, // 218: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	214, // 219: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	214, // 220: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	215, // 221: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	215, // 222: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	215, // 223: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	224, // [224:224] is the sub-list for method output_type
-	224, // [224:224] is the sub-list for method input_type
-	224, // [224:224] is the sub-list for extension type_name
-	224, // [224:224] is the sub-list for extension extendee
-	0,   // [0:224] is the sub-list for field type_name
+	223, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	214, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	23,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	18,  // 14: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
+	23,  // 15: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	22,  // 16: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	21,  // 17: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	20,  // 18: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	2,   // 19: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	13,  // 20: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	18,  // 21: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
+	13,  // 22: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	23,  // 23: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	18,  // 24: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
+	18,  // 25: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
+	90,  // 26: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	29,  // 27: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	13,  // 28: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	18,  // 29: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
+	32,  // 30: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	34,  // 31: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	13,  // 32: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 33: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	13,  // 34: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	23,  // 35: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	39,  // 36: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	40,  // 37: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 38: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	26,  // 39: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	38,  // 40: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	42,  // 41: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	43,  // 42: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	45,  // 43: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	26,  // 44: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	19,  // 45: flow.v1.Ask.step:type_name -> flow.v1.Step
+	45,  // 46: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	26,  // 47: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	19,  // 48: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	19,  // 49: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 50: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	15,  // 51: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	41,  // 52: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	51,  // 53: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	13,  // 54: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	23,  // 55: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	18,  // 56: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	103, // 57: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 58: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	61,  // 59: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 60: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	15,  // 61: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	14,  // 62: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	112, // 63: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	214, // 64: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	63,  // 65: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	224, // 66: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	73,  // 67: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	71,  // 68: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	72,  // 69: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	72,  // 70: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	224, // 71: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	91,  // 72: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	92,  // 73: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	154, // 74: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	90,  // 75: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	78,  // 76: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	223, // 77: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	105, // 78: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	78,  // 79: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	80,  // 80: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 81: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	83,  // 82: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 83: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	82,  // 84: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	86,  // 85: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	83,  // 86: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	82,  // 87: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	182, // 88: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	95,  // 89: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	98,  // 90: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	26,  // 91: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	55,  // 92: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	32,  // 93: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	98,  // 94: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	103, // 95: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	108, // 96: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	152, // 97: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	116, // 98: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	115, // 99: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	202, // 100: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	24,  // 101: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 102: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	114, // 103: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	114, // 104: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	114, // 105: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	113, // 106: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	52,  // 107: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	15,  // 108: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 109: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 110: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	23,  // 111: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 112: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	26,  // 113: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	19,  // 114: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 115: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 116: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 117: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	119, // 118: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	116, // 119: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	52,  // 120: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	120, // 121: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	120, // 122: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	122, // 123: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	223, // 124: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	123, // 125: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	18,  // 126: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	26,  // 127: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	129, // 128: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 129: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	127, // 130: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	136, // 131: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	152, // 132: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	142, // 133: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	222, // 134: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	225, // 135: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	225, // 136: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	142, // 137: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	226, // 138: flow.v1.Create.object:type_name -> flow.v1.Object
+	153, // 139: flow.v1.Create.functions:type_name -> flow.v1.Function
+	213, // 140: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	152, // 141: flow.v1.Create.by:type_name -> flow.v1.By
+	154, // 142: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	223, // 143: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	227, // 144: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	228, // 145: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	229, // 146: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	230, // 147: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	226, // 148: flow.v1.Update.object:type_name -> flow.v1.Object
+	153, // 149: flow.v1.Update.functions:type_name -> flow.v1.Function
+	213, // 150: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	152, // 151: flow.v1.Update.by:type_name -> flow.v1.By
+	162, // 152: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	230, // 153: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	152, // 154: flow.v1.Delete.by:type_name -> flow.v1.By
+	231, // 155: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	152, // 156: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	152, // 157: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	152, // 158: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	230, // 159: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	201, // 160: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	152, // 161: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	182, // 162: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	232, // 163: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	232, // 164: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	162, // 165: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	152, // 166: flow.v1.Rollback.by:type_name -> flow.v1.By
+	152, // 167: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	168, // 168: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	173, // 169: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	152, // 170: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	171, // 171: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	172, // 172: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	151, // 173: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	155, // 174: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	156, // 175: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	175, // 176: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	226, // 177: flow.v1.Report.workers:type_name -> flow.v1.Object
+	212, // 178: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	233, // 179: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	212, // 180: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	180, // 181: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	234, // 182: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	180, // 183: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 184: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	183, // 185: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	182, // 186: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	187, // 187: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	188, // 188: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	190, // 189: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	191, // 190: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	185, // 191: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	186, // 192: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	200, // 193: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	89,  // 194: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	217, // 195: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	184, // 196: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 197: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	226, // 198: flow.v1.Changed.object:type_name -> flow.v1.Object
+	189, // 199: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	226, // 200: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 201: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 202: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	127, // 203: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	130, // 204: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 205: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 206: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 207: flow.v1.Start.again:type_name -> flow.v1.Again
+	224, // 208: flow.v1.Start.code:type_name -> flow.v1.Code
+	223, // 209: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	121, // 210: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	204, // 211: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	18,  // 212: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	194, // 213: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	197, // 214: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	198, // 215: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	202, // 216: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 217: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	199, // 218: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	203, // 219: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	203, // 220: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	79,  // 221: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 222: flow.v1.Ended.call:type_name -> flow.v1.Call
+	153, // 223: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	213, // 224: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	212, // 225: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	232, // 226: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	215, // 227: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	215, // 228: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	216, // 229: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	216, // 230: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	216, // 231: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	232, // [232:232] is the sub-list for method output_type
+	232, // [232:232] is the sub-list for method input_type
+	232, // [232:232] is the sub-list for extension type_name
+	232, // [232:232] is the sub-list for extension extendee
+	0,   // [0:232] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -20899,26 +21104,26 @@ func file_messages_commands_proto_init() {
 	}
 	file_messages_model_proto_init()
 	file_messages_options_proto_init()
-	file_messages_commands_proto_msgTypes[9].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[28].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[37].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[63].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[70].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[10].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[29].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[38].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[64].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[71].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[92].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[98].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[102].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[159].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[99].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[103].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[160].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[170].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[171].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -20936,7 +21141,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   209,
+			NumMessages:   210,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

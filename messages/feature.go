@@ -404,6 +404,8 @@ const (
 
 	// LevelForming is the first level at which a new network serves no client until it has three voters.
 	LevelForming = 14
+	// LevelRunTags is the first level with run tags, and with tags that a call sets.
+	LevelRunTags = 14
 	// LevelAnswerTypes is the first level at which durable calls store the schemas of their events, and the
 	// reasons for discarding answers.
 	LevelAnswerTypes = 14

@@ -43,9 +43,15 @@ func SortedTags(op, subject string, tags []string) ([]string, *Error) {
 	return tags, nil
 }
 
-// HasTags reports whether a call has all the tags.
+// HasTags reports whether a call has all the tags, as ordinary tags, run tags or set tags.
 func (c *Call) HasTags(tags []string) bool {
-	return !slices.ContainsFunc(tags, func(tag string) bool { return !slices.Contains(c.GetTags(), tag) })
+	return !slices.ContainsFunc(tags, func(tag string) bool { return !c.HasTag(tag) })
+}
+
+// HasTag reports whether AllTags contains a tag.
+func (c *Call) HasTag(tag string) bool {
+	return slices.Contains(c.GetTags(), tag) || slices.Contains(c.GetSetTags(), tag) ||
+		slices.Contains(c.GetRunTags().GetPairs(), tag) && !HasTagKey(c.Tags, TagKey(tag))
 }
 
 // TagsJSON returns tags of the form KEY=VALUE as a JSON object, or nil if there are none.

@@ -46,8 +46,10 @@ func (c *Call) Weight() int {
 	for _, node := range c.UnpreparedOn {
 		n += field + len(node)
 	}
-	for _, tag := range c.Tags {
-		n += field + len(tag)
+	for _, tags := range [...][]string{c.Tags, c.RunTags.GetPairs(), c.SetTags} {
+		for _, tag := range tags {
+			n += 2*field + len(tag)
+		}
 	}
 	if code := c.GetStep().GetInherited(); code != nil {
 		n += field + proto.Size(code)

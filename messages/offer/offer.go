@@ -15,7 +15,7 @@ func Turn(step *messages.Start, outcome *messages.Complete) *messages.Start {
 		Session: step.Session, Slot: step.Slot, Group: step.Group, Order: step.Order, Claimed: true,
 		Call: t.Step.Parent, Attempt: t.Tag + 1, Kind: t.Step.Kind, Arguments: step.Arguments, Tracking: step.Tracking,
 		Socket: messages.OwnerSocket(step.Socket), SocketName: step.SocketName, Processor: step.Processor, Function: step.Function, Commit: step.Commit,
-		Timelimit: offer.Timelimit, MaxRetries: offer.MaxRetries, Trace: offer.Trace,
+		Timelimit: offer.Timelimit, MaxRetries: offer.MaxRetries, Trace: offer.Trace, Tags: step.Tags, RunTags: step.RunTags,
 		Turn: &messages.TurnStart{
 			Seed: t.Seed, Round: t.Round, Tag: t.Tag, Runtime: t.Runtime, Version: t.Version, Rewinds: t.Rewinds, RecordsPatches: t.RecordsPatches,
 			Turn: &messages.Turn{Number: t.Turn.Number, Time: outcome.Claim, Inputs: []*messages.TurnInput{input}},

@@ -15,7 +15,7 @@ var encoded = []string{"Enqueue", "Complete", "CompleteBatch", "PutChunk", "Call
 
 // ofBlock lists the Call fields that a block stores once for all its calls (partition/state/call).
 // A block also stores their first event.
-var ofBlock = []string{"Id", "Socket", "Name", "Owner", "Received", "Tracking", "Seq", "Priority", "Content", "Trace", "Policy"}
+var ofBlock = []string{"Id", "Socket", "Name", "Owner", "Received", "Tracking", "Seq", "Priority", "Content", "Trace", "Policy", "RunTags"}
 
 func (w *codecWriter) encoders() {
 	w.line("// appendOften appends a message that has an encoder here. false: it has none, or a text that is not UTF-8.")

@@ -165,6 +165,8 @@ const (
 const (
 	MapReadIgnoresTag Bug = "map-read-ignores-tag" // a read-only method gets the latest entries instead of those of its state
 	NotifyOnFailure   Bug = "notify-on-failure"    // a failed method's notifications are committed
+	ReminderInherits  Bug = "reminder-inherits"    // a reminder gets the run tags of the method that set it
+	StaleTagIndex     Bug = "stale-tag-index"      // a replaced tag stays in the index
 )
 
 // ImportOverwrites makes an import replace an actor that was written after its time limit.
