@@ -2888,11 +2888,12 @@ type SocketWarning struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	// One of `retrying`, `blocked`, `stalled`, `paused`, `expected` or `node_loss`.
+	// One of `retrying`, `blocked`, `stalled`, `snoozing`, `paused`, `expected` or `node_loss`.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The problem, as a phrase for people to read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// For `node_loss`, the ID of the call that has lost the most nodes.
+	// For `node_loss`, the ID of the call that has lost the most nodes. For `snoozing`, the ID of a
+	// call that has snoozed over 1,000 times.
 	Call          string `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8042,8 +8043,11 @@ func (x *CancelledCall) GetError() *ErrorInfo {
 type RetryCallsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The IDs of up to 256 calls.
-	Ids           []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
-	Owner         string   `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	Ids   []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	Owner string   `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	// If true, queues the calls and their steps that have stalled, with all their retries. Other calls
+	// are not affected. Requires feature level 14.
+	Stalled       bool `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8092,6 +8096,93 @@ func (x *RetryCallsRequest) GetOwner() string {
 	return ""
 }
 
+func (x *RetryCallsRequest) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
+	}
+	return false
+}
+
+type ResolveCallRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The stalled call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The call's result as JSON, up to 256 KiB. It is not checked against the function's declared type.
+	Result string `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
+	// If true, the call fails with its last error. Use instead of `result`.
+	Fail bool `protobuf:"varint,3,opt,name=fail,proto3" json:"fail,omitempty"`
+	// An optional idempotency key. Repeating a request with the same key returns the call.
+	Key           string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	Owner         string `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResolveCallRequest) Reset() {
+	*x = ResolveCallRequest{}
+	mi := &file_messages_api_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResolveCallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResolveCallRequest) ProtoMessage() {}
+
+func (x *ResolveCallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResolveCallRequest.ProtoReflect.Descriptor instead.
+func (*ResolveCallRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *ResolveCallRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ResolveCallRequest) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *ResolveCallRequest) GetFail() bool {
+	if x != nil {
+		return x.Fail
+	}
+	return false
+}
+
+func (x *ResolveCallRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ResolveCallRequest) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
 type EraseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The IDs of calls to erase. The request erases everything that `ids`, `tag` or `actors` selects.
@@ -8116,7 +8207,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8128,7 +8219,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8141,7 +8232,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -8205,7 +8296,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8217,7 +8308,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8230,7 +8321,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -8258,7 +8349,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8270,7 +8361,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8283,7 +8374,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -8343,7 +8434,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8355,7 +8446,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8368,7 +8459,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -8500,7 +8591,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8512,7 +8603,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8525,7 +8616,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -8539,7 +8630,7 @@ func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
 type RetriedCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Whether the call, or one of its steps, was waiting for a retry.
+	// Whether the call, or one of its steps, was waiting for a retry, or had stalled.
 	Retried bool `protobuf:"varint,2,opt,name=retried,proto3" json:"retried,omitempty"`
 	// Why the request failed for this call.
 	Error         *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
@@ -8549,7 +8640,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8561,7 +8652,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8574,7 +8665,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8714,8 +8805,14 @@ type CallInfo struct {
 	Items uint64 `protobuf:"varint,85,opt,name=items,proto3" json:"items,omitempty"`
 	// For a step of a durable function, the step's name. `parent` is then the function's call.
 	StepName string `protobuf:"bytes,140,opt,name=step_name,json=stepName,proto3" json:"step_name,omitempty"`
-	// Why a durable call cannot continue. Empty unless it is stalled.
+	// Why the call cannot continue. Empty unless it is stalled.
 	Stalled string `protobuf:"bytes,86,opt,name=stalled,proto3" json:"stalled,omitempty"`
+	// For an unfinished call that has stalled or has a deadline, the error of its last failed attempt.
+	LastError *Failure `protobuf:"bytes,700,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	// The number of attempts that ended with a snooze.
+	Snoozes uint32 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`
+	// The call's deadline, in Unix microseconds, or 0 if it has none.
+	DeadlineAt int64 `protobuf:"varint,702,opt,name=deadline_at,json=deadlineAt,proto3" json:"deadline_at,omitempty"`
 	// Whether a user has paused the durable call.
 	Paused bool `protobuf:"varint,87,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Why the call is waiting, as in `Explanation.cause`. Programs should use this instead of parsing
@@ -8744,7 +8841,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8756,7 +8853,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8769,7 +8866,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CallInfo) GetId() string {
@@ -9150,6 +9247,27 @@ func (x *CallInfo) GetStalled() string {
 	return ""
 }
 
+func (x *CallInfo) GetLastError() *Failure {
+	if x != nil {
+		return x.LastError
+	}
+	return nil
+}
+
+func (x *CallInfo) GetSnoozes() uint32 {
+	if x != nil {
+		return x.Snoozes
+	}
+	return 0
+}
+
+func (x *CallInfo) GetDeadlineAt() int64 {
+	if x != nil {
+		return x.DeadlineAt
+	}
+	return 0
+}
+
 func (x *CallInfo) GetPaused() bool {
 	if x != nil {
 		return x.Paused
@@ -9239,7 +9357,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9251,7 +9369,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9264,7 +9382,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -9313,7 +9431,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9325,7 +9443,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9338,7 +9456,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -9376,7 +9494,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9388,7 +9506,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9401,7 +9519,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -9448,7 +9566,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9460,7 +9578,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9473,7 +9591,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -9494,7 +9612,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9506,7 +9624,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9519,7 +9637,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -9552,7 +9670,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9564,7 +9682,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9577,7 +9695,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -9618,7 +9736,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9630,7 +9748,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9643,7 +9761,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -9665,7 +9783,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9677,7 +9795,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9690,7 +9808,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -9721,7 +9839,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9733,7 +9851,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9746,7 +9864,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9780,7 +9898,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9792,7 +9910,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9805,7 +9923,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9832,7 +9950,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9844,7 +9962,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9857,7 +9975,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Redriven) GetId() string {
@@ -9898,7 +10016,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9910,7 +10028,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9923,7 +10041,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -9943,7 +10061,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9955,7 +10073,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9968,7 +10086,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -10023,7 +10141,7 @@ type ListCallsRequest struct {
 	// If true, lists only durable calls. It can be combined with `socket` and `awaiting`, but not with
 	// `workflows`.
 	Durable bool `protobuf:"varint,18,opt,name=durable,proto3" json:"durable,omitempty"`
-	// If true, lists only durable calls that are stalled.
+	// If true, lists only calls and steps that are stalled.
 	Stalled bool `protobuf:"varint,19,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	// Lists only calls that have all of these tags, each as `KEY=VALUE`.
 	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
@@ -10044,7 +10162,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10056,7 +10174,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10069,7 +10187,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -10268,7 +10386,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10280,7 +10398,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10293,7 +10411,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Sight) GetOwner() string {
@@ -10352,7 +10470,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10364,7 +10482,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10377,7 +10495,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -10468,7 +10586,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10480,7 +10598,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10493,7 +10611,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -10633,7 +10751,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10645,7 +10763,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10658,7 +10776,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -10710,7 +10828,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10722,7 +10840,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10735,7 +10853,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -10786,7 +10904,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10798,7 +10916,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10811,7 +10929,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -10833,7 +10951,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10845,7 +10963,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10858,7 +10976,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -10884,7 +11002,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10896,7 +11014,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10909,7 +11027,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -10950,7 +11068,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10962,7 +11080,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10975,7 +11093,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -11064,7 +11182,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11076,7 +11194,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11089,7 +11207,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -11136,7 +11254,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11148,7 +11266,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11161,7 +11279,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -11234,7 +11352,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11246,7 +11364,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11259,7 +11377,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -11395,7 +11513,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11407,7 +11525,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11420,7 +11538,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -11504,7 +11622,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11516,7 +11634,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11529,7 +11647,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -11582,7 +11700,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11594,7 +11712,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11607,7 +11725,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -11659,7 +11777,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11671,7 +11789,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11684,7 +11802,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -11737,7 +11855,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11749,7 +11867,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11762,7 +11880,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -11794,7 +11912,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11806,7 +11924,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11819,7 +11937,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -11872,7 +11990,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11884,7 +12002,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11897,7 +12015,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Project) GetFile() string {
@@ -11962,7 +12080,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11974,7 +12092,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11987,7 +12105,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -12045,7 +12163,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12057,7 +12175,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12070,7 +12188,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -12116,7 +12234,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12128,7 +12246,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12141,7 +12259,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -12228,7 +12346,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12240,7 +12358,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12253,7 +12371,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -12289,7 +12407,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12301,7 +12419,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12314,7 +12432,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -12350,7 +12468,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12362,7 +12480,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12375,7 +12493,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -12425,7 +12543,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12437,7 +12555,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12450,7 +12568,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -12516,7 +12634,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12528,7 +12646,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12541,7 +12659,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -12723,7 +12841,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12735,7 +12853,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12748,7 +12866,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12856,7 +12974,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12868,7 +12986,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12881,7 +12999,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -12949,7 +13067,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12961,7 +13079,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12974,7 +13092,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -13124,7 +13242,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13136,7 +13254,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13149,7 +13267,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -13220,7 +13338,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13232,7 +13350,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13245,7 +13363,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -13291,7 +13409,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13303,7 +13421,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13316,7 +13434,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 type NetworkInfo struct {
@@ -13372,7 +13490,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13384,7 +13502,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13397,7 +13515,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -13588,7 +13706,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13600,7 +13718,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13613,7 +13731,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -13662,7 +13780,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13674,7 +13792,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13687,7 +13805,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -13763,7 +13881,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13775,7 +13893,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13788,7 +13906,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -13913,7 +14031,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13925,7 +14043,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13938,7 +14056,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -13955,7 +14073,7 @@ type Explanation struct {
 	// The socket's name.
 	Socket string `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`
 	State  string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	// One of `ended`, `gate`, `retry`, `rate_limited`, `processor_deleted`, `build_failed`,
+	// One of `ended`, `gate`, `retry`, `snoozed`, `rate_limited`, `processor_deleted`, `build_failed`,
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `socket_paused`, `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
@@ -13993,7 +14111,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14005,7 +14123,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14018,7 +14136,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Explanation) GetId() string {
@@ -14157,7 +14275,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14169,7 +14287,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14182,7 +14300,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -14244,7 +14362,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14256,7 +14374,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14269,7 +14387,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Notice) GetChannel() string {
@@ -14384,7 +14502,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14396,7 +14514,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14409,7 +14527,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -14443,7 +14561,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14455,7 +14573,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14468,7 +14586,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -14497,7 +14615,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14509,7 +14627,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14522,7 +14640,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -14571,7 +14689,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14583,7 +14701,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14596,7 +14714,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -14664,7 +14782,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14676,7 +14794,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14689,7 +14807,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -14739,7 +14857,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14751,7 +14869,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14764,7 +14882,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -14824,7 +14942,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14836,7 +14954,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14849,7 +14967,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -14886,7 +15004,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14898,7 +15016,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14911,7 +15029,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -14938,7 +15056,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14950,7 +15068,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14963,7 +15081,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -15001,7 +15119,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15013,7 +15131,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15026,7 +15144,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -15088,7 +15206,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15100,7 +15218,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15113,7 +15231,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -15167,7 +15285,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15179,7 +15297,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15192,7 +15310,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -15244,7 +15362,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15256,7 +15374,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15269,7 +15387,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -15351,7 +15469,7 @@ type ImportRequest struct {
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15363,7 +15481,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15376,7 +15494,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -15450,7 +15568,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15462,7 +15580,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15475,7 +15593,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -15539,7 +15657,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15551,7 +15669,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15564,7 +15682,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -15591,7 +15709,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15603,7 +15721,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15616,7 +15734,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -15634,7 +15752,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15646,7 +15764,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15659,7 +15777,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 type ResumeRequest struct {
@@ -15670,7 +15788,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15682,7 +15800,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15695,7 +15813,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 type FinishUpgradeRequest struct {
@@ -15706,7 +15824,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15718,7 +15836,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15731,7 +15849,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 type LoginRequest struct {
@@ -15754,7 +15872,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15766,7 +15884,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15779,7 +15897,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -15832,7 +15950,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15844,7 +15962,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15857,7 +15975,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -15873,7 +15991,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15885,7 +16003,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15898,7 +16016,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -15928,7 +16046,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15940,7 +16058,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15953,7 +16071,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -15987,7 +16105,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15999,7 +16117,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16012,7 +16130,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Credential) GetToken() string {
@@ -16051,7 +16169,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16063,7 +16181,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16076,7 +16194,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 type Identity struct {
@@ -16103,7 +16221,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16115,7 +16233,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16128,7 +16246,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Identity) GetUser() string {
@@ -16201,7 +16319,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16213,7 +16331,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16226,7 +16344,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -16262,7 +16380,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16274,7 +16392,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16287,7 +16405,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -16334,7 +16452,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16346,7 +16464,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16359,7 +16477,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -16427,7 +16545,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16439,7 +16557,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16452,7 +16570,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -16516,7 +16634,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16528,7 +16646,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16541,7 +16659,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -16569,7 +16687,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16581,7 +16699,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16594,7 +16712,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -16623,7 +16741,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16635,7 +16753,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16648,7 +16766,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -16673,7 +16791,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16685,7 +16803,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16698,7 +16816,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -16723,7 +16841,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16735,7 +16853,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16748,7 +16866,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -16808,7 +16926,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16820,7 +16938,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16833,7 +16951,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -16877,7 +16995,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16889,7 +17007,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16902,7 +17020,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -16939,7 +17057,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16951,7 +17069,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16964,7 +17082,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -17020,7 +17138,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17032,7 +17150,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17045,7 +17163,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -17070,7 +17188,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17082,7 +17200,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17095,7 +17213,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 type RotateResponse struct {
@@ -17110,7 +17228,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17122,7 +17240,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17135,7 +17253,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -17162,7 +17280,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17174,7 +17292,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17187,7 +17305,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -17209,7 +17327,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17221,7 +17339,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17234,7 +17352,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -17263,7 +17381,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17275,7 +17393,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17288,7 +17406,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -17314,7 +17432,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17326,7 +17444,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17339,7 +17457,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -17361,7 +17479,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17373,7 +17491,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17386,7 +17504,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -17413,7 +17531,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17425,7 +17543,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17438,7 +17556,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -17470,7 +17588,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17482,7 +17600,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17495,7 +17613,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -17585,7 +17703,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17597,7 +17715,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17610,7 +17728,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -17753,7 +17871,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17765,7 +17883,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17778,7 +17896,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *StuckCall) GetId() string {
@@ -17815,7 +17933,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17827,7 +17945,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17840,7 +17958,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -17874,7 +17992,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17886,7 +18004,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17899,7 +18017,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -17938,7 +18056,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17950,7 +18068,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17963,7 +18081,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -17985,7 +18103,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17997,7 +18115,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18010,7 +18128,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -18070,7 +18188,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18082,7 +18200,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18095,7 +18213,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -18161,7 +18279,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18173,7 +18291,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18186,7 +18304,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -18223,7 +18341,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18235,7 +18353,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18248,7 +18366,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -18286,7 +18404,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18298,7 +18416,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18311,7 +18429,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -18362,7 +18480,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18374,7 +18492,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18387,7 +18505,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -18465,7 +18583,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18477,7 +18595,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18490,7 +18608,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -18558,7 +18676,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18570,7 +18688,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18583,7 +18701,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -18656,7 +18774,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18668,7 +18786,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18681,7 +18799,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -18717,7 +18835,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18729,7 +18847,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18742,7 +18860,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -18773,7 +18891,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18785,7 +18903,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18798,7 +18916,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -18830,7 +18948,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18842,7 +18960,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18855,7 +18973,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 type DescribeResponse struct {
@@ -18867,7 +18985,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18879,7 +18997,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18892,7 +19010,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -18914,7 +19032,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18926,7 +19044,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18939,7 +19057,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *TableInfo) GetName() string {
@@ -18978,7 +19096,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18990,7 +19108,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19003,7 +19121,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -19044,7 +19162,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19056,7 +19174,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19069,7 +19187,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -19092,7 +19210,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19104,7 +19222,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19117,7 +19235,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -19155,7 +19273,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19167,7 +19285,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19180,7 +19298,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -19226,7 +19344,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19238,7 +19356,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19251,7 +19369,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -19318,7 +19436,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19330,7 +19448,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19343,7 +19461,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 type ListFlowsResponse struct {
@@ -19357,7 +19475,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19369,7 +19487,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19382,7 +19500,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -19417,7 +19535,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19429,7 +19547,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19442,7 +19560,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -19493,7 +19611,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19505,7 +19623,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19518,7 +19636,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -19545,7 +19663,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19557,7 +19675,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19570,7 +19688,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -19590,7 +19708,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19602,7 +19720,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19615,7 +19733,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -19638,7 +19756,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19650,7 +19768,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19663,7 +19781,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *Commit) GetHash() string {
@@ -19711,7 +19829,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19723,7 +19841,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19736,7 +19854,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -19777,7 +19895,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19789,7 +19907,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19802,7 +19920,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -19828,7 +19946,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19840,7 +19958,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19853,7 +19971,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -19894,7 +20012,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19906,7 +20024,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19919,7 +20037,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -19937,7 +20055,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19949,7 +20067,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19962,7 +20080,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 type ListRepositoriesResponse struct {
@@ -19975,7 +20093,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19987,7 +20105,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20000,7 +20118,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -20020,7 +20138,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20032,7 +20150,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20045,7 +20163,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -20063,7 +20181,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20075,7 +20193,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20088,7 +20206,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 type ListVersionsRequest struct {
@@ -20102,7 +20220,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20114,7 +20232,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20127,7 +20245,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -20154,7 +20272,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20166,7 +20284,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20179,7 +20297,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -20200,7 +20318,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20212,7 +20330,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20225,7 +20343,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -20256,7 +20374,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20268,7 +20386,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20281,7 +20399,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -20315,7 +20433,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20327,7 +20445,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20340,7 +20458,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -20360,7 +20478,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20372,7 +20490,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20385,7 +20503,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{255}
+	return file_messages_api_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -20412,7 +20530,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20424,7 +20542,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20437,7 +20555,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{256}
+	return file_messages_api_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -20478,7 +20596,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20490,7 +20608,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20503,7 +20621,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{257}
+	return file_messages_api_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -20597,7 +20715,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20609,7 +20727,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20622,7 +20740,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{258}
+	return file_messages_api_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *BlobShare) GetName() string {
@@ -21322,10 +21440,17 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rCancelledCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\";\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"U\n" +
 	"\x11RetryCallsRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner\"\xbd\x01\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
+	"\astalled\x18\x03 \x01(\bR\astalled\"x\n" +
+	"\x12ResolveCallRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06result\x18\x02 \x01(\tR\x06result\x12\x12\n" +
+	"\x04fail\x18\x03 \x01(\bR\x04fail\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\tR\x03key\x12\x14\n" +
+	"\x05owner\x18\x05 \x01(\tR\x05owner\"\xbd\x01\n" +
 	"\fEraseRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x16\n" +
@@ -21368,7 +21493,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xaa\x0e\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\x99\x0f\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -21433,7 +21558,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05asked\x18\x96\x01 \x01(\tR\x05asked\x12\x14\n" +
 	"\x05items\x18U \x01(\x04R\x05items\x12\x1c\n" +
 	"\tstep_name\x18\x8c\x01 \x01(\tR\bstepName\x12\x18\n" +
-	"\astalled\x18V \x01(\tR\astalled\x12\x16\n" +
+	"\astalled\x18V \x01(\tR\astalled\x120\n" +
+	"\n" +
+	"last_error\x18\xbc\x05 \x01(\v2\x10.flow.v1.FailureR\tlastError\x12\x19\n" +
+	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\x12 \n" +
+	"\vdeadline_at\x18\xbe\x05 \x01(\x03R\n" +
+	"deadlineAt\x12\x16\n" +
 	"\x06paused\x18W \x01(\bR\x06paused\x12\x14\n" +
 	"\x05cause\x18d \x01(\tR\x05cause\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12\x1f\n" +
@@ -22346,7 +22476,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x12ERASURE_INCOMPLETE\x10\x01\x12\x15\n" +
 	"\x11ERASURE_RELEASING\x10\x02\x12\x13\n" +
 	"\x0fERASURE_PURGING\x10\x03\x12\x12\n" +
-	"\x0eERASURE_PURGED\x10\x042\x91\x0f\n" +
+	"\x0eERASURE_PURGED\x10\x042\xd0\x0f\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
@@ -22365,7 +22495,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"CancelCall\x12\x1a.flow.v1.CancelCallRequest\x1a\x11.flow.v1.CallInfo\x12H\n" +
 	"\vCancelCalls\x12\x1b.flow.v1.CancelCallsRequest\x1a\x1c.flow.v1.CancelCallsResponse\x12E\n" +
 	"\n" +
-	"RetryCalls\x12\x1a.flow.v1.RetryCallsRequest\x1a\x1b.flow.v1.RetryCallsResponse\x12?\n" +
+	"RetryCalls\x12\x1a.flow.v1.RetryCallsRequest\x1a\x1b.flow.v1.RetryCallsResponse\x12=\n" +
+	"\vResolveCall\x12\x1b.flow.v1.ResolveCallRequest\x1a\x11.flow.v1.CallInfo\x12?\n" +
 	"\bListDead\x12\x18.flow.v1.ListDeadRequest\x1a\x19.flow.v1.ListDeadResponse\x12D\n" +
 	"\rSummarizeDead\x12\x1d.flow.v1.SummarizeDeadRequest\x1a\x14.flow.v1.DeadSummary\x125\n" +
 	"\aGetDead\x12\x17.flow.v1.GetDeadRequest\x1a\x11.flow.v1.DeadInfo\x127\n" +
@@ -22500,7 +22631,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 272)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 273)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -22603,229 +22734,230 @@ var file_messages_api_proto_goTypes = []any{
 	(*CancelCallsResponse)(nil),         // 98: flow.v1.CancelCallsResponse
 	(*CancelledCall)(nil),               // 99: flow.v1.CancelledCall
 	(*RetryCallsRequest)(nil),           // 100: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 101: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 102: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 103: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 104: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 105: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 106: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 107: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 108: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 109: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 110: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 111: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 112: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 113: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 114: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 115: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 116: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 117: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 118: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 119: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 120: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 121: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 122: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 123: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 124: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 125: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 126: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 127: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 128: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 129: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 130: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 131: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 132: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 133: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 134: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 135: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 136: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 137: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 138: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 139: flow.v1.InspectResponse
-	(*Project)(nil),                     // 140: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 141: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 142: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 143: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 144: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 145: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 146: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 147: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 148: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 149: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 150: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 151: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 152: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 153: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 154: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 155: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 156: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 157: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 158: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 159: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 160: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 161: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 162: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 163: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 164: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 165: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 166: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 167: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 168: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 169: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 170: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 171: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 172: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 173: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 174: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 175: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 176: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 177: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 178: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 179: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 180: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 181: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 182: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 183: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 184: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 185: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 186: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 187: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 188: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 189: flow.v1.Identity
-	(*CanRequest)(nil),                  // 190: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 191: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 192: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 193: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 194: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 195: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 196: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 197: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 198: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 199: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 200: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 201: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 202: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 203: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 204: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 205: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 206: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 207: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 208: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 209: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 210: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 211: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 212: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 213: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 214: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 215: flow.v1.History
-	(*GetRatesRequest)(nil),             // 216: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 217: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 218: flow.v1.Minute
-	(*ExportRequest)(nil),               // 219: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 220: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 221: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 222: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 223: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 224: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 225: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 226: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 227: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 228: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 229: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 230: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 231: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 232: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 233: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 234: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 235: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 236: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 237: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 238: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 239: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 240: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 241: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 242: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 243: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 244: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 245: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 246: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 247: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 248: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 249: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 250: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 251: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 252: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 253: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 254: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 255: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 256: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 257: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 258: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 259: flow.v1.BlobShare
-	nil,                                 // 260: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 261: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 262: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 263: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 264: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 265: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 266: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 267: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 268: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 269: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 270: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 271: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 272: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 273: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 274: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 275: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 276: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 277: flow.v1.Turn
-	(*TurnInput)(nil),                   // 278: flow.v1.TurnInput
-	(*Code)(nil),                        // 279: flow.v1.Code
-	(FunctionKind)(0),                   // 280: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 281: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 282: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 283: flow.v1.Arrival
-	(*Failure)(nil),                     // 284: flow.v1.Failure
-	(*Event)(nil),                       // 285: flow.v1.Event
-	(*Arguments)(nil),                   // 286: flow.v1.Arguments
-	(*Awaited)(nil),                     // 287: flow.v1.Awaited
-	(*Progress)(nil),                    // 288: flow.v1.Progress
-	(*Object)(nil),                      // 289: flow.v1.Object
-	(Kind)(0),                           // 290: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 291: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 292: flow.v1.Processor
-	(*Function)(nil),                    // 293: flow.v1.Function
-	(*Point)(nil),                       // 294: flow.v1.Point
-	(*BackupStatus)(nil),                // 295: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 296: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 297: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 298: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 299: flow.v1.ImportResult
-	(*Audited)(nil),                     // 300: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 301: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 302: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 303: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 304: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 305: flow.v1.MapPage
+	(*ResolveCallRequest)(nil),          // 101: flow.v1.ResolveCallRequest
+	(*EraseRequest)(nil),                // 102: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 103: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 104: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 105: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 106: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 107: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 108: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 109: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 110: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 111: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 112: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 113: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 114: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 115: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 116: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 117: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 118: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 119: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 120: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 121: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 122: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 123: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 124: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 125: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 126: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 127: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 128: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 129: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 130: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 131: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 132: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 133: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 134: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 135: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 136: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 137: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 138: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 139: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 140: flow.v1.InspectResponse
+	(*Project)(nil),                     // 141: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 142: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 143: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 144: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 145: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 146: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 147: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 148: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 149: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 150: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 151: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 152: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 153: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 154: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 155: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 156: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 157: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 158: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 159: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 160: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 161: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 162: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 163: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 164: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 165: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 166: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 167: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 168: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 169: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 170: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 171: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 172: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 173: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 174: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 175: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 176: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 177: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 178: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 179: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 180: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 181: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 182: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 183: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 184: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 185: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 186: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 187: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 188: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 189: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 190: flow.v1.Identity
+	(*CanRequest)(nil),                  // 191: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 192: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 193: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 194: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 195: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 196: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 197: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 198: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 199: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 200: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 201: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 202: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 203: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 204: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 205: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 206: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 207: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 208: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 209: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 210: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 211: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 212: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 213: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 214: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 215: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 216: flow.v1.History
+	(*GetRatesRequest)(nil),             // 217: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 218: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 219: flow.v1.Minute
+	(*ExportRequest)(nil),               // 220: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 221: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 222: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 223: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 224: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 225: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 226: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 227: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 228: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 229: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 230: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 231: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 232: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 233: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 234: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 235: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 236: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 237: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 238: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 239: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 240: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 241: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 242: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 243: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 244: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 245: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 246: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 247: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 248: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 249: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 250: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 251: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 252: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 253: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 254: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 255: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 256: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 257: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 258: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 259: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 260: flow.v1.BlobShare
+	nil,                                 // 261: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 262: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 263: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 264: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 265: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 266: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 267: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 268: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 269: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 270: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 271: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 272: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 273: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 274: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 275: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 276: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 277: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 278: flow.v1.Turn
+	(*TurnInput)(nil),                   // 279: flow.v1.TurnInput
+	(*Code)(nil),                        // 280: flow.v1.Code
+	(FunctionKind)(0),                   // 281: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 282: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 283: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 284: flow.v1.Arrival
+	(*Failure)(nil),                     // 285: flow.v1.Failure
+	(*Event)(nil),                       // 286: flow.v1.Event
+	(*Arguments)(nil),                   // 287: flow.v1.Arguments
+	(*Awaited)(nil),                     // 288: flow.v1.Awaited
+	(*Progress)(nil),                    // 289: flow.v1.Progress
+	(*Object)(nil),                      // 290: flow.v1.Object
+	(Kind)(0),                           // 291: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 292: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 293: flow.v1.Processor
+	(*Function)(nil),                    // 294: flow.v1.Function
+	(*Point)(nil),                       // 295: flow.v1.Point
+	(*BackupStatus)(nil),                // 296: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 297: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 298: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 299: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 300: flow.v1.ImportResult
+	(*Audited)(nil),                     // 301: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 302: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 303: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 304: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 305: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 306: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	260, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	261, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	262, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	107, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	261, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	262, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	263, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	108, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	263, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	264, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	72,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	24,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	26,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	264, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	265, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
 	25,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	265, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	266, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	267, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	266, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	267, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	268, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	29,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	31,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	31,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -22841,409 +22973,412 @@ var file_messages_api_proto_depIdxs = []int32{
 	56,  // 28: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	44,  // 29: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	45,  // 30: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	273, // 31: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	274, // 31: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	53,  // 32: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	40,  // 33: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	57,  // 34: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	274, // 35: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	275, // 36: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	275, // 35: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	276, // 36: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	64,  // 37: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	276, // 38: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	107, // 39: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	277, // 40: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	278, // 41: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	278, // 42: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	275, // 43: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	107, // 44: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	279, // 45: flow.v1.Recording.code:type_name -> flow.v1.Code
-	277, // 46: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	277, // 47: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	279, // 48: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	277, // 38: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	108, // 39: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	278, // 40: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	279, // 41: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	279, // 42: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	276, // 43: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	108, // 44: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	280, // 45: flow.v1.Recording.code:type_name -> flow.v1.Code
+	278, // 46: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	278, // 47: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	280, // 48: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	69,  // 49: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	280, // 50: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	268, // 51: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	281, // 52: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	281, // 50: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	269, // 51: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	282, // 52: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	72,  // 53: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	281, // 54: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	282, // 54: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	72,  // 55: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	78,  // 56: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	73,  // 57: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	75,  // 58: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	80,  // 59: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	282, // 60: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	283, // 60: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	72,  // 61: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	82,  // 62: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	84,  // 63: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	107, // 64: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	282, // 65: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	108, // 64: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	283, // 65: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	87,  // 66: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	72,  // 67: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	73,  // 68: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	88,  // 69: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	107, // 70: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	282, // 71: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	108, // 70: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	283, // 71: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	89,  // 72: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	91,  // 73: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	283, // 74: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	107, // 75: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	284, // 74: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	108, // 75: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	72,  // 76: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	99,  // 77: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	282, // 78: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	283, // 78: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	45,  // 79: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	104, // 80: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	105, // 80: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 81: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	106, // 82: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	282, // 83: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	284, // 84: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	285, // 85: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	286, // 86: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	107, // 82: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	283, // 83: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	285, // 84: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	286, // 85: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	287, // 86: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	72,  // 87: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	287, // 88: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	288, // 89: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	280, // 90: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	281, // 91: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	110, // 92: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	107, // 93: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	269, // 94: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	115, // 95: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	282, // 96: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	118, // 97: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	282, // 98: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	72,  // 99: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	122, // 100: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	107, // 101: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	72,  // 102: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	125, // 103: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	73,  // 104: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	107, // 105: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	107, // 106: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	289, // 107: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	290, // 108: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	289, // 109: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	290, // 110: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	290, // 111: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	72,  // 112: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	289, // 113: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	72,  // 114: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	289, // 115: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	289, // 116: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	90,  // 117: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	291, // 118: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	134, // 119: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	290, // 120: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	72,  // 121: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	289, // 122: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	72,  // 123: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	292, // 124: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	293, // 125: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	140, // 126: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	148, // 127: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	270, // 128: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	151, // 129: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	153, // 130: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	152, // 131: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	160, // 132: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	91,  // 133: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	294, // 134: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	289, // 135: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	158, // 136: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	295, // 137: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	296, // 138: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	156, // 139: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	157, // 140: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	297, // 141: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	107, // 142: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	165, // 143: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	166, // 144: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	169, // 145: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	169, // 146: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	107, // 147: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	166, // 148: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	72,  // 149: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	45,  // 150: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	174, // 151: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	175, // 152: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	107, // 153: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	165, // 154: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	64,  // 155: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	177, // 156: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	57,  // 157: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	298, // 158: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	299, // 159: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	199, // 160: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	200, // 161: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	200, // 162: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	290, // 163: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	300, // 164: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	211, // 165: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	212, // 166: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	271, // 167: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	213, // 168: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	218, // 169: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	232, // 170: flow.v1.History.rates:type_name -> flow.v1.Rates
-	221, // 171: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	72,  // 172: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	290, // 173: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	221, // 174: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	224, // 175: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	72,  // 176: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	290, // 177: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	225, // 178: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	230, // 179: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	231, // 180: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	272, // 181: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	235, // 182: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	238, // 183: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	301, // 184: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	242, // 185: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	302, // 186: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	303, // 187: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	304, // 188: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	254, // 189: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	256, // 190: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	294, // 191: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	259, // 192: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	259, // 193: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	259, // 194: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	73,  // 195: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	73,  // 196: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	75,  // 197: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	77,  // 198: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	81,  // 199: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	85,  // 200: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	88,  // 201: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	92,  // 202: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	93,  // 203: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	95,  // 204: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	121, // 205: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	124, // 206: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	127, // 207: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	96,  // 208: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	97,  // 209: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	100, // 210: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	108, // 211: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	233, // 212: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	111, // 213: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	112, // 214: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	113, // 215: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	116, // 216: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	119, // 217: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	101, // 218: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	102, // 219: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	159, // 220: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	161, // 221: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	163, // 222: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	167, // 223: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 224: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 225: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	129, // 226: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	130, // 227: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	131, // 228: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	132, // 229: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	135, // 230: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	132, // 231: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	137, // 232: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	138, // 233: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	141, // 234: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	143, // 235: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	144, // 236: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	145, // 237: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	146, // 238: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	149, // 239: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	154, // 240: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	209, // 241: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	214, // 242: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	216, // 243: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	236, // 244: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	239, // 245: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	240, // 246: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	251, // 247: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	243, // 248: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	245, // 249: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	247, // 250: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	249, // 251: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	253, // 252: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	257, // 253: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	170, // 254: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	179, // 255: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	172, // 256: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	176, // 257: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	180, // 258: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	181, // 259: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	182, // 260: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	183, // 261: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	184, // 262: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	186, // 263: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	188, // 264: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	190, // 265: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	192, // 266: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	193, // 267: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	195, // 268: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	205, // 269: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	207, // 270: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	201, // 271: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	203, // 272: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	197, // 273: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 274: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 275: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 276: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 277: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 278: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 279: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	12,  // 280: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 281: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	73,  // 282: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 283: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 284: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 285: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	38,  // 286: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	41,  // 287: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	42,  // 288: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	46,  // 289: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	47,  // 290: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	49,  // 291: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	50,  // 292: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	51,  // 293: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	54,  // 294: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	55,  // 295: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	58,  // 296: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	59,  // 297: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	60,  // 298: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	62,  // 299: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	65,  // 300: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	67,  // 301: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	70,  // 302: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	27,  // 303: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	27,  // 304: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	33,  // 305: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	22,  // 306: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	226, // 307: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	228, // 308: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	219, // 309: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	222, // 310: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	222, // 311: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	107, // 312: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	74,  // 313: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	76,  // 314: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	79,  // 315: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	83,  // 316: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	86,  // 317: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	89,  // 318: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	107, // 319: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	94,  // 320: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	107, // 321: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	123, // 322: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	126, // 323: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	128, // 324: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	107, // 325: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	98,  // 326: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	105, // 327: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	109, // 328: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	234, // 329: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	110, // 330: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	110, // 331: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	114, // 332: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	117, // 333: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	120, // 334: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	104, // 335: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	103, // 336: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	160, // 337: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	162, // 338: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	164, // 339: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	168, // 340: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 341: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 342: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	133, // 343: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	133, // 344: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	133, // 345: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	133, // 346: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	136, // 347: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	133, // 348: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	133, // 349: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	139, // 350: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	142, // 351: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	148, // 352: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	148, // 353: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	148, // 354: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	147, // 355: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	150, // 356: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	155, // 357: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	210, // 358: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	215, // 359: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	217, // 360: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	237, // 361: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	133, // 362: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	241, // 363: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	252, // 364: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	244, // 365: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	246, // 366: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	248, // 367: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	250, // 368: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	148, // 369: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	258, // 370: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	171, // 371: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	133, // 372: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	173, // 373: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	178, // 374: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	133, // 375: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	133, // 376: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	133, // 377: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	187, // 378: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	185, // 379: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	187, // 380: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	189, // 381: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	191, // 382: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	187, // 383: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	194, // 384: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	196, // 385: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	206, // 386: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	208, // 387: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	202, // 388: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	204, // 389: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	198, // 390: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	74,  // 391: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	107, // 392: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	107, // 393: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	107, // 394: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	74,  // 395: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 396: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	13,  // 397: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 398: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 399: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 400: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 401: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 402: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	39,  // 403: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	40,  // 404: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	43,  // 405: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	43,  // 406: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	48,  // 407: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	56,  // 408: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	305, // 409: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	52,  // 410: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	56,  // 411: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	56,  // 412: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	64,  // 413: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	64,  // 414: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	61,  // 415: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	63,  // 416: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	66,  // 417: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	68,  // 418: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	71,  // 419: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	28,  // 420: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	28,  // 421: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	34,  // 422: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	23,  // 423: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	227, // 424: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	229, // 425: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	220, // 426: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	223, // 427: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	223, // 428: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	312, // [312:429] is the sub-list for method output_type
-	195, // [195:312] is the sub-list for method input_type
-	195, // [195:195] is the sub-list for extension type_name
-	195, // [195:195] is the sub-list for extension extendee
-	0,   // [0:195] is the sub-list for field type_name
+	288, // 88: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	289, // 89: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	281, // 90: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	285, // 91: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
+	282, // 92: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	111, // 93: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	108, // 94: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	270, // 95: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	116, // 96: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	283, // 97: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	119, // 98: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	283, // 99: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	72,  // 100: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	123, // 101: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	108, // 102: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	72,  // 103: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	126, // 104: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	73,  // 105: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	108, // 106: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	108, // 107: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	290, // 108: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	291, // 109: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	290, // 110: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	291, // 111: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	291, // 112: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	72,  // 113: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	290, // 114: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	72,  // 115: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	290, // 116: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	290, // 117: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	90,  // 118: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	292, // 119: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	135, // 120: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	291, // 121: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	72,  // 122: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	290, // 123: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	72,  // 124: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	293, // 125: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	294, // 126: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	141, // 127: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	149, // 128: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	271, // 129: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	152, // 130: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	154, // 131: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	153, // 132: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	161, // 133: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	91,  // 134: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	295, // 135: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	290, // 136: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	159, // 137: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	296, // 138: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	297, // 139: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	157, // 140: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	158, // 141: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	298, // 142: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	108, // 143: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	166, // 144: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	167, // 145: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	170, // 146: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	170, // 147: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	108, // 148: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	167, // 149: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	72,  // 150: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	45,  // 151: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	175, // 152: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	176, // 153: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	108, // 154: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	166, // 155: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	64,  // 156: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	178, // 157: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	57,  // 158: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	299, // 159: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	300, // 160: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	200, // 161: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	201, // 162: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	201, // 163: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	291, // 164: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	301, // 165: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	212, // 166: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	213, // 167: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	272, // 168: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	214, // 169: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	219, // 170: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	233, // 171: flow.v1.History.rates:type_name -> flow.v1.Rates
+	222, // 172: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	72,  // 173: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	291, // 174: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	222, // 175: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	225, // 176: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	72,  // 177: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	291, // 178: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	226, // 179: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	231, // 180: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	232, // 181: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	273, // 182: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	236, // 183: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	239, // 184: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	302, // 185: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	243, // 186: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	303, // 187: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	304, // 188: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	305, // 189: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	255, // 190: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	257, // 191: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	295, // 192: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	260, // 193: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	260, // 194: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	260, // 195: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	73,  // 196: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	73,  // 197: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	75,  // 198: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	77,  // 199: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	81,  // 200: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	85,  // 201: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	88,  // 202: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	92,  // 203: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	93,  // 204: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	95,  // 205: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	122, // 206: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	125, // 207: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	128, // 208: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	96,  // 209: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	97,  // 210: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	100, // 211: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	101, // 212: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	109, // 213: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	234, // 214: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	112, // 215: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	113, // 216: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	114, // 217: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	117, // 218: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	120, // 219: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	102, // 220: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	103, // 221: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	160, // 222: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	162, // 223: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	164, // 224: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	168, // 225: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 226: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 227: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	130, // 228: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	131, // 229: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	132, // 230: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	133, // 231: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	136, // 232: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	133, // 233: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	138, // 234: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	139, // 235: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	142, // 236: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	144, // 237: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	145, // 238: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	146, // 239: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	147, // 240: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	150, // 241: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	155, // 242: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	210, // 243: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	215, // 244: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	217, // 245: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	237, // 246: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	240, // 247: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	241, // 248: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	252, // 249: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	244, // 250: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	246, // 251: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	248, // 252: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	250, // 253: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	254, // 254: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	258, // 255: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	171, // 256: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	180, // 257: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	173, // 258: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	177, // 259: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	181, // 260: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	182, // 261: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	183, // 262: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	184, // 263: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	185, // 264: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	187, // 265: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	189, // 266: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	191, // 267: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	193, // 268: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	194, // 269: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	196, // 270: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	206, // 271: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	208, // 272: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	202, // 273: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	204, // 274: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	198, // 275: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 276: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 277: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 278: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 279: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 280: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 281: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	12,  // 282: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 283: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	73,  // 284: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 285: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 286: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 287: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	38,  // 288: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	41,  // 289: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	42,  // 290: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	46,  // 291: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	47,  // 292: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	49,  // 293: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	50,  // 294: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	51,  // 295: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	54,  // 296: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	55,  // 297: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	58,  // 298: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	59,  // 299: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	60,  // 300: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	62,  // 301: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	65,  // 302: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	67,  // 303: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	70,  // 304: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	27,  // 305: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	27,  // 306: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	33,  // 307: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	22,  // 308: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	227, // 309: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	229, // 310: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	220, // 311: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	223, // 312: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	223, // 313: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	108, // 314: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	74,  // 315: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	76,  // 316: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	79,  // 317: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	83,  // 318: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	86,  // 319: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	89,  // 320: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	108, // 321: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	94,  // 322: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	108, // 323: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	124, // 324: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	127, // 325: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	129, // 326: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	108, // 327: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	98,  // 328: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	106, // 329: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	108, // 330: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	110, // 331: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	235, // 332: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	111, // 333: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	111, // 334: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	115, // 335: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	118, // 336: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	121, // 337: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	105, // 338: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	104, // 339: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	161, // 340: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	163, // 341: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	165, // 342: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	169, // 343: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 344: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 345: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	134, // 346: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	134, // 347: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	134, // 348: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	134, // 349: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	137, // 350: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	134, // 351: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	134, // 352: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	140, // 353: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	143, // 354: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	149, // 355: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	149, // 356: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	149, // 357: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	148, // 358: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	151, // 359: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	156, // 360: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	211, // 361: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	216, // 362: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	218, // 363: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	238, // 364: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	134, // 365: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	242, // 366: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	253, // 367: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	245, // 368: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	247, // 369: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	249, // 370: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	251, // 371: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	149, // 372: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	259, // 373: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	172, // 374: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	134, // 375: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	174, // 376: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	179, // 377: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	134, // 378: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	134, // 379: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	134, // 380: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	188, // 381: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	186, // 382: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	188, // 383: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	190, // 384: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	192, // 385: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	188, // 386: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	195, // 387: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	197, // 388: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	207, // 389: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	209, // 390: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	203, // 391: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	205, // 392: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	199, // 393: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	74,  // 394: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	108, // 395: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	108, // 396: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	108, // 397: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	74,  // 398: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 399: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	13,  // 400: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 401: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 402: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 403: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 404: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 405: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	39,  // 406: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	40,  // 407: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	43,  // 408: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	43,  // 409: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	48,  // 410: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	56,  // 411: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	306, // 412: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	52,  // 413: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	56,  // 414: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	56,  // 415: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	64,  // 416: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	64,  // 417: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	61,  // 418: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	63,  // 419: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	66,  // 420: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	68,  // 421: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	71,  // 422: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	28,  // 423: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	28,  // 424: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	34,  // 425: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	23,  // 426: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	228, // 427: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	230, // 428: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	221, // 429: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	224, // 430: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	224, // 431: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	314, // [314:432] is the sub-list for method output_type
+	196, // [196:314] is the sub-list for method input_type
+	196, // [196:196] is the sub-list for extension type_name
+	196, // [196:196] is the sub-list for extension extendee
+	0,   // [0:196] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -23262,19 +23397,19 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[54].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[72].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[106].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[129].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[142].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[150].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[165].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[216].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[130].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[143].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[151].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[166].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[217].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   272,
+			NumMessages:   273,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

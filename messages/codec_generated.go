@@ -146,6 +146,10 @@ func appendStepPolicy(b []byte, m *StepPolicy) []byte {
 	if len(m.NoRetry) > 0 {
 		b = wire.Each(b, 4, m.NoRetry)
 	}
+	if len(m.AfterRetries) > 0 {
+		b = wire.Element(b, 10, m.AfterRetries)
+	}
+	b = wire.OptionalNumber(b, 11, m.Deadline)
 	return append(b, m.unknownFields...)
 }
 
@@ -154,7 +158,7 @@ func validStepPolicy(m *StepPolicy) bool {
 		return true
 	}
 	return wire.Valid(m.NoRetry...) &&
-		wire.Valid()
+		wire.Valid(m.GetAfterRetries())
 }
 
 func appendRunTags(b []byte, m *RunTags) []byte {
@@ -238,6 +242,9 @@ func appendComplete(b []byte, m *Complete) []byte {
 	if len(m.Restarts) > 0 {
 		b = wire.Each(b, 640, m.Restarts)
 	}
+	if m.Snooze != nil {
+		b = appendIn(b, 700, m.Snooze, appendSnooze)
+	}
 	if len(m.SetTags) > 0 {
 		b = wire.Each(b, 720, m.SetTags)
 	}
@@ -257,6 +264,7 @@ func validComplete(m *Complete) bool {
 		(m.Changes == nil || validChanges(m.Changes)) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Restarts...) &&
+		(m.Snooze == nil || validSnooze(m.Snooze)) &&
 		wire.Valid(m.SetTags...) &&
 		wire.Valid(m.GetSession(), m.GetSlot())
 }
@@ -684,6 +692,23 @@ func validDiscardedAnswer(m *DiscardedAnswer) bool {
 	return wire.Valid(m.GetReason())
 }
 
+func appendSnooze(b []byte, m *Snooze) []byte {
+	if m.After != 0 {
+		b = wire.Number(b, 1, m.After)
+	}
+	if len(m.Pause) > 0 {
+		b = wire.Element(b, 2, m.Pause)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validSnooze(m *Snooze) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.GetPause())
+}
+
 func appendProgress(b []byte, m *Progress) []byte {
 	if m.Done != 0 {
 		b = wire.Number(b, 1, m.Done)
@@ -1025,6 +1050,23 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if m.Stalls != 0 {
+		b = wire.Number(b, 700, m.Stalls)
+	}
+	if m.Snoozes != 0 {
+		b = wire.Number(b, 701, m.Snoozes)
+	}
+	if m.LastError != nil {
+		b = appendIn(b, 702, m.LastError, appendFailure)
+	}
+	if m.DeadlineAt != 0 {
+		b = wire.Number(b, 703, m.DeadlineAt)
+	}
+	b = wire.Flag(b, 704, m.SharesDeadline)
+	b = wire.Flag(b, 705, m.Overdue)
+	if len(m.ResolveKey) > 0 {
+		b = wire.Element(b, 706, m.ResolveKey)
+	}
 	if m.RunTags != nil {
 		b = appendIn(b, 720, m.RunTags, appendRunTags)
 	}
@@ -1060,9 +1102,10 @@ func validCall(m *Call) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
 		wire.Valid(m.UnpreparedOn...) &&
+		(m.LastError == nil || validFailure(m.LastError)) &&
 		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.SetTags...) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetInput())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetInput())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1459,6 +1502,15 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if m.LastError != nil {
+		b = appendIn(b, 700, m.LastError, appendFailure)
+	}
+	if m.Snoozes != 0 {
+		b = wire.Number(b, 701, m.Snoozes)
+	}
+	if m.DeadlineAt != 0 {
+		b = wire.Number(b, 702, m.DeadlineAt)
+	}
 	if len(m.RunTags) > 0 {
 		b = wire.Each(b, 720, m.RunTags)
 	}
@@ -1492,6 +1544,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
+		(m.LastError == nil || validFailure(m.LastError)) &&
 		wire.Valid(m.RunTags...) &&
 		wire.Valid(m.SetTags...) &&
 		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetInput())
@@ -1825,6 +1878,23 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.RepairedAs) > 0 {
 		b = wire.Element(b, 610, m.RepairedAs)
 	}
+	if m.Stalls != 0 {
+		b = wire.Number(b, 700, m.Stalls)
+	}
+	if m.Snoozes != 0 {
+		b = wire.Number(b, 701, m.Snoozes)
+	}
+	if m.LastError != nil {
+		b = appendIn(b, 702, m.LastError, appendFailure)
+	}
+	if m.DeadlineAt != 0 {
+		b = wire.Number(b, 703, m.DeadlineAt)
+	}
+	b = wire.Flag(b, 704, m.SharesDeadline)
+	b = wire.Flag(b, 705, m.Overdue)
+	if len(m.ResolveKey) > 0 {
+		b = wire.Element(b, 706, m.ResolveKey)
+	}
 	if len(m.SetTags) > 0 {
 		b = wire.Each(b, 721, m.SetTags)
 	}
@@ -2015,6 +2085,11 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Claim = int64(r.varint())
 		case 640<<3 | text:
 			m.Restarts = append(m.Restarts, r.string())
+		case 700<<3 | text:
+			r.bad = r.bad || m.Snooze != nil // protobuf would merge them
+			v := new(Snooze)
+			r.byProtobuf(v)
+			m.Snooze = v
 		case 720<<3 | text:
 			m.SetTags = append(m.SetTags, r.string())
 		default:
@@ -2365,6 +2440,23 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.ClaimRefused = r.varint() != 0
 		case 610<<3 | text:
 			m.RepairedAs = r.bytes()
+		case 700<<3 | number:
+			m.Stalls = uint32(r.varint())
+		case 701<<3 | number:
+			m.Snoozes = uint32(r.varint())
+		case 702<<3 | text:
+			r.bad = r.bad || m.LastError != nil // protobuf would merge them
+			v := new(Failure)
+			r.byProtobuf(v)
+			m.LastError = v
+		case 703<<3 | number:
+			m.DeadlineAt = int64(r.varint())
+		case 704<<3 | number:
+			m.SharesDeadline = r.varint() != 0
+		case 705<<3 | number:
+			m.Overdue = r.varint() != 0
+		case 706<<3 | text:
+			m.ResolveKey = r.string()
 		case 720<<3 | text:
 			r.bad = r.bad || m.RunTags != nil // protobuf would merge them
 			v, outer := new(RunTags), r.enter()
@@ -2699,6 +2791,15 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Artifacts = r.string()
 		case 610<<3 | text:
 			m.RepairedAs = r.string()
+		case 700<<3 | text:
+			r.bad = r.bad || m.LastError != nil // protobuf would merge them
+			v := new(Failure)
+			r.byProtobuf(v)
+			m.LastError = v
+		case 701<<3 | number:
+			m.Snoozes = uint32(r.varint())
+		case 702<<3 | number:
+			m.DeadlineAt = int64(r.varint())
 		case 720<<3 | text:
 			m.RunTags = append(m.RunTags, r.string())
 		case 721<<3 | text:

@@ -103,7 +103,7 @@ const (
 	Hold_HOLD_DELAYED   Hold = 1 // it is not due yet
 	Hold_HOLD_FOLLOWER  Hold = 2 // it ends as another call does
 	Hold_HOLD_SUSPENDED Hold = 3 // it is a durable call between two turns
-	Hold_HOLD_STALLED   Hold = 4 // it is a step whose durable function could not be replayed
+	Hold_HOLD_STALLED   Hold = 4 // it has stalled, or is a step whose durable function could not be replayed
 	Hold_HOLD_ASK       Hold = 5 // it is an ask, which a reply completes
 	Hold_HOLD_VERSION   Hold = 6 // it waits for a slot of the version that it is pinned to
 )
@@ -955,8 +955,8 @@ func (x *NamedValue) GetValue() []byte {
 // Describes why an attempt or a call failed.
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The exception class, or one of `timeout`, `crash`, `lost`, `quarantined`, `expired` or
-	// `bad_result`.
+	// The exception class, or one of `timeout`, `crash`, `lost`, `quarantined`, `expired`,
+	// `deadline` or `bad_result`.
 	Type      string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	Message   string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	Traceback string `protobuf:"bytes,3,opt,name=traceback,proto3" json:"traceback,omitempty"`
@@ -1198,101 +1198,108 @@ func (x *Event) GetNode() string {
 
 // Call is the record of one invocation of a socket.
 type Call struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`         // 16 bytes
-	Socket        string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"` // socket id
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`     // socket name when it was sent
-	State         CallState              `protobuf:"varint,4,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
-	Owner         string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
-	Received      int64                  `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"` // microseconds, from the log
-	Started       int64                  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`   // when the attempt began that runs, or that ended it; 0: none does, or did
-	Finished      int64                  `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
-	Lastupdated   int64                  `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
-	Tracking      []byte                 `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"` // the run: id of the call that began it
-	Parent        []byte                 `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`     // call that caused it
-	Taskparent    []byte                 `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
-	Flowparent    []byte                 `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,14,opt,name=attempt,proto3" json:"attempt,omitempty"`   // number of the current or last attempt; fencing token
-	Tries         uint32                 `protobuf:"varint,15,opt,name=tries,proto3" json:"tries,omitempty"`       // attempts that ended in an exception or a time-out
-	Crashes       uint32                 `protobuf:"varint,16,opt,name=crashes,proto3" json:"crashes,omitempty"`   // attempts whose worker died while its node lived
-	Lost          uint32                 `protobuf:"varint,17,opt,name=lost,proto3" json:"lost,omitempty"`         // attempts whose session ended
-	Seq           uint64                 `protobuf:"varint,18,opt,name=seq,proto3" json:"seq,omitempty"`           // position in the partition's order of arrival
-	Priority      int32                  `protobuf:"varint,19,opt,name=priority,proto3" json:"priority,omitempty"` // higher first
-	Content       []byte                 `protobuf:"bytes,20,opt,name=content,proto3" json:"content,omitempty"`    // 16 bytes: hash of socket and arguments, for the same key sent again
-	Waiting       string                 `protobuf:"bytes,21,opt,name=waiting,proto3" json:"waiting,omitempty"`    // what it waits for, for people
-	Session       string                 `protobuf:"bytes,22,opt,name=session,proto3" json:"session,omitempty"`    // lease holder, while running
-	Slot          string                 `protobuf:"bytes,23,opt,name=slot,proto3" json:"slot,omitempty"`
-	Commit        string                 `protobuf:"bytes,24,opt,name=commit,proto3" json:"commit,omitempty"`                   // code of the last attempt
-	Node          string                 `protobuf:"bytes,25,opt,name=node,proto3" json:"node,omitempty"`                       // name of the node of the last attempt
-	RetryAt       int64                  `protobuf:"varint,26,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"` // microseconds, while it waits for a retry
-	Events        []*Event               `protobuf:"bytes,27,rep,name=events,proto3" json:"events,omitempty"`
-	Error         *Failure               `protobuf:"bytes,28,opt,name=error,proto3" json:"error,omitempty"`
-	Arguments     *Arguments             `protobuf:"bytes,29,opt,name=arguments,proto3" json:"arguments,omitempty"` // filled in when asked for; kept apart from the record
-	Input         string                 `protobuf:"bytes,790,opt,name=input,proto3" json:"input,omitempty"`        // as in CallInfo; filled in by reads, never stored
-	Result        []byte                 `protobuf:"bytes,30,opt,name=result,proto3" json:"result,omitempty"`       // JSON text; filled in when asked for; kept apart from the record
-	Log           []byte                 `protobuf:"bytes,31,opt,name=log,proto3" json:"log,omitempty"`             // what the function printed in the last attempt; kept apart
-	HasResult     bool                   `protobuf:"varint,32,opt,name=has_result,json=hasResult,proto3" json:"has_result,omitempty"`
-	Size          uint64                 `protobuf:"varint,33,opt,name=size,proto3" json:"size,omitempty"`    // bytes of the arguments
-	Output        []byte                 `protobuf:"bytes,34,opt,name=output,proto3" json:"output,omitempty"` // JSON object that the function put into its argument output; kept apart
-	HasOutput     bool                   `protobuf:"varint,35,opt,name=has_output,json=hasOutput,proto3" json:"has_output,omitempty"`
-	Hops          uint32                 `protobuf:"varint,36,opt,name=hops,proto3" json:"hops,omitempty"`                              // plugs that its run went through until it came about, and functions that answered with a workflow
-	Plug          string                 `protobuf:"bytes,37,opt,name=plug,proto3" json:"plug,omitempty"`                               // name of the plug that it came by, or that completed it at a gate
-	Parents       [][]byte               `protobuf:"bytes,38,rep,name=parents,proto3" json:"parents,omitempty"`                         // of a call formed at a gate: the calls that its arguments came from
-	Arrivals      [][]byte               `protobuf:"bytes,39,rep,name=arrivals,proto3" json:"arrivals,omitempty"`                       // of a call formed at a gate: the arrivals that it consumed
-	Joined        []byte                 `protobuf:"bytes,40,opt,name=joined,proto3" json:"joined,omitempty"`                           // of an arrival that was consumed: the call that it is part of
-	RoutingKey    string                 `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // of a publish, and of the calls that came of it
-	Tick          int64                  `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                              // of a call that a schedule made: its nominal time, microseconds
-	CatchUp       bool                   `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`         // the tick was missed, and this call makes up for it
-	Large         bool                   `protobuf:"varint,56,opt,name=large,proto3" json:"large,omitempty"`                            // some of its arguments, its result or its output are kept by reference
-	HasLog        bool                   `protobuf:"varint,57,opt,name=has_log,json=hasLog,proto3" json:"has_log,omitempty"`            // one of its attempts has printed something that is kept
-	Step          *Step                  `protobuf:"bytes,60,opt,name=step,proto3" json:"step,omitempty"`                               // of a call that a workflow made: which one
-	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                       // the workflow that the function answered with: the call ends as it does
-	Awaits        []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                           // of a workflow: events that it waits for; filled in when asked for
-	Rerun         *Rerun                 `protobuf:"bytes,63,opt,name=rerun,proto3" json:"rerun,omitempty"`                             // of a workflow that runs another one again: filled in when asked for with its arguments
-	Again         []byte                 `protobuf:"bytes,64,opt,name=again,proto3" json:"again,omitempty"`                             // of a workflow: what runs it again; filled in likewise
-	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                             // where it stands in a trace that came from outside (messages/trace.go); none: its run is its trace
-	Held          Hold                   `protobuf:"varint,80,opt,name=held,proto3,enum=flow.v1.Hold" json:"held,omitempty"`            // why a queued call is in no mailbox
-	NotBefore     int64                  `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`   // when a delayed call is or was due, in microseconds
-	Kind          FunctionKind           `protobuf:"varint,82,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
-	Scope         uint32                 `protobuf:"varint,83,opt,name=scope,proto3" json:"scope,omitempty"`                              // the number of the socket or class that mailbox_key belongs to; 0: it has no key
-	MailboxKey    string                 `protobuf:"bytes,84,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`   // for a method, the actor's ID
-	Permit        bool                   `protobuf:"varint,85,opt,name=permit,proto3" json:"permit,omitempty"`                            // the call counts toward its key's concurrency
-	Ticket        uint64                 `protobuf:"varint,86,opt,name=ticket,proto3" json:"ticket,omitempty"`                            // the call's position among the woken calls or the permit holders that wait for a slot
-	Affinity      uint32                 `protobuf:"varint,87,opt,name=affinity,proto3" json:"affinity,omitempty"`                        // the index of the slot that ran the last turn, plus 1
-	Group         uint64                 `protobuf:"varint,88,opt,name=group,proto3" json:"group,omitempty"`                              // identifies a leader and its followers; 0: the call is neither, or all have ended
-	Leader        []byte                 `protobuf:"bytes,89,opt,name=leader,proto3" json:"leader,omitempty"`                             // of a follower: the call that it follows, or whose outcome it took
-	Reminder      bool                   `protobuf:"varint,90,opt,name=reminder,proto3" json:"reminder,omitempty"`                        // an actor set this call as a reminder
-	Items         uint64                 `protobuf:"varint,91,opt,name=items,proto3" json:"items,omitempty"`                              // the number of items committed so far
-	Appended      bool                   `protobuf:"varint,92,opt,name=appended,proto3" json:"appended,omitempty"`                        // the call has a checkpoint or items
-	Stalled       string                 `protobuf:"bytes,93,opt,name=stalled,proto3" json:"stalled,omitempty"`                           // why a durable call cannot continue
-	Paused        bool                   `protobuf:"varint,94,opt,name=paused,proto3" json:"paused,omitempty"`                            // a user paused the durable call
-	Cause         string                 `protobuf:"bytes,100,opt,name=cause,proto3" json:"cause,omitempty"`                              // the cause that waiting describes; filled in by reads, never stored
-	Tags          []string               `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`                                // KEY=VALUE, sorted
-	MaxRetries    int32                  `protobuf:"varint,111,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"` // filled in by reads, never stored
-	Progress      *Progress              `protobuf:"bytes,112,opt,name=progress,proto3" json:"progress,omitempty"`                        // the last report of the last attempt that ended, if it had a message or data
-	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                      // as in the last attempt's Complete; stored apart from the record
-	HasArtifacts  bool                   `protobuf:"varint,221,opt,name=has_artifacts,json=hasArtifacts,proto3" json:"has_artifacts,omitempty"`
-	RetainedBytes uint64                 `protobuf:"varint,222,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what the call counts toward Retention.bytes
-	Policy        *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                                     // overrides the socket's settings; read it with Call.Overrides
-	Blocking      bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
-	SeenState     []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
-	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"`        // of a failed method: as in its last Complete; may be a reference
-	Asked         []byte                 `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                                       // of an ask: the durable call that is to reply
-	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
-	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
-	LeftHome      bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
-	TurnOffered   bool                   `protobuf:"varint,570,opt,name=turn_offered,json=turnOffered,proto3" json:"turn_offered,omitempty"`       // the next attempt number is reserved for the slot of the call's step
-	ClaimRefused  bool                   `protobuf:"varint,571,opt,name=claim_refused,json=claimRefused,proto3" json:"claim_refused,omitempty"`    // the round offers no more turns
-	UnpreparedOn  []string               `protobuf:"bytes,450,rep,name=unprepared_on,json=unpreparedOn,proto3" json:"unprepared_on,omitempty"`     // the nodes that could not prepare the commit for its next attempt
-	SameCommit    string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
-	NeededVersion string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // with HOLD_VERSION, the version that it waits for
-	TriedVersion  string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // if it stalled because its version has no node, the code on which it did not replay
-	RepairedAs    []byte                 `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`           // as in CallInfo; filled in by reads, never stored
-	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`                    // unset if there are none
-	SetTags       []string               `protobuf:"bytes,721,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`                    // the tags that its code has set, sorted; none has the key of a sent tag
-	HidesTags     bool                   `protobuf:"varint,722,opt,name=hides_tags,json=hidesTags,proto3" json:"hides_tags,omitempty"`             // its result is cached, so its code sees no tags and passes none on
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`         // 16 bytes
+	Socket         string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"` // socket id
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`     // socket name when it was sent
+	State          CallState              `protobuf:"varint,4,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
+	Owner          string                 `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
+	Received       int64                  `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"` // microseconds, from the log
+	Started        int64                  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`   // when the attempt began that runs, or that ended it; 0: none does, or did
+	Finished       int64                  `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
+	Lastupdated    int64                  `protobuf:"varint,9,opt,name=lastupdated,proto3" json:"lastupdated,omitempty"`
+	Tracking       []byte                 `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"` // the run: id of the call that began it
+	Parent         []byte                 `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`     // call that caused it
+	Taskparent     []byte                 `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
+	Flowparent     []byte                 `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
+	Attempt        uint32                 `protobuf:"varint,14,opt,name=attempt,proto3" json:"attempt,omitempty"`   // number of the current or last attempt; fencing token
+	Tries          uint32                 `protobuf:"varint,15,opt,name=tries,proto3" json:"tries,omitempty"`       // attempts that ended in an exception or a time-out
+	Crashes        uint32                 `protobuf:"varint,16,opt,name=crashes,proto3" json:"crashes,omitempty"`   // attempts whose worker died while its node lived
+	Lost           uint32                 `protobuf:"varint,17,opt,name=lost,proto3" json:"lost,omitempty"`         // attempts whose session ended
+	Seq            uint64                 `protobuf:"varint,18,opt,name=seq,proto3" json:"seq,omitempty"`           // position in the partition's order of arrival
+	Priority       int32                  `protobuf:"varint,19,opt,name=priority,proto3" json:"priority,omitempty"` // higher first
+	Content        []byte                 `protobuf:"bytes,20,opt,name=content,proto3" json:"content,omitempty"`    // 16 bytes: hash of socket and arguments, for the same key sent again
+	Waiting        string                 `protobuf:"bytes,21,opt,name=waiting,proto3" json:"waiting,omitempty"`    // what it waits for, for people
+	Session        string                 `protobuf:"bytes,22,opt,name=session,proto3" json:"session,omitempty"`    // lease holder, while running
+	Slot           string                 `protobuf:"bytes,23,opt,name=slot,proto3" json:"slot,omitempty"`
+	Commit         string                 `protobuf:"bytes,24,opt,name=commit,proto3" json:"commit,omitempty"`                   // code of the last attempt
+	Node           string                 `protobuf:"bytes,25,opt,name=node,proto3" json:"node,omitempty"`                       // name of the node of the last attempt
+	RetryAt        int64                  `protobuf:"varint,26,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"` // microseconds, while it waits for a retry
+	Events         []*Event               `protobuf:"bytes,27,rep,name=events,proto3" json:"events,omitempty"`
+	Error          *Failure               `protobuf:"bytes,28,opt,name=error,proto3" json:"error,omitempty"`
+	Arguments      *Arguments             `protobuf:"bytes,29,opt,name=arguments,proto3" json:"arguments,omitempty"` // filled in when asked for; kept apart from the record
+	Input          string                 `protobuf:"bytes,790,opt,name=input,proto3" json:"input,omitempty"`        // as in CallInfo; filled in by reads, never stored
+	Result         []byte                 `protobuf:"bytes,30,opt,name=result,proto3" json:"result,omitempty"`       // JSON text; filled in when asked for; kept apart from the record
+	Log            []byte                 `protobuf:"bytes,31,opt,name=log,proto3" json:"log,omitempty"`             // what the function printed in the last attempt; kept apart
+	HasResult      bool                   `protobuf:"varint,32,opt,name=has_result,json=hasResult,proto3" json:"has_result,omitempty"`
+	Size           uint64                 `protobuf:"varint,33,opt,name=size,proto3" json:"size,omitempty"`    // bytes of the arguments
+	Output         []byte                 `protobuf:"bytes,34,opt,name=output,proto3" json:"output,omitempty"` // JSON object that the function put into its argument output; kept apart
+	HasOutput      bool                   `protobuf:"varint,35,opt,name=has_output,json=hasOutput,proto3" json:"has_output,omitempty"`
+	Hops           uint32                 `protobuf:"varint,36,opt,name=hops,proto3" json:"hops,omitempty"`                              // plugs that its run went through until it came about, and functions that answered with a workflow
+	Plug           string                 `protobuf:"bytes,37,opt,name=plug,proto3" json:"plug,omitempty"`                               // name of the plug that it came by, or that completed it at a gate
+	Parents        [][]byte               `protobuf:"bytes,38,rep,name=parents,proto3" json:"parents,omitempty"`                         // of a call formed at a gate: the calls that its arguments came from
+	Arrivals       [][]byte               `protobuf:"bytes,39,rep,name=arrivals,proto3" json:"arrivals,omitempty"`                       // of a call formed at a gate: the arrivals that it consumed
+	Joined         []byte                 `protobuf:"bytes,40,opt,name=joined,proto3" json:"joined,omitempty"`                           // of an arrival that was consumed: the call that it is part of
+	RoutingKey     string                 `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // of a publish, and of the calls that came of it
+	Tick           int64                  `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                              // of a call that a schedule made: its nominal time, microseconds
+	CatchUp        bool                   `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`         // the tick was missed, and this call makes up for it
+	Large          bool                   `protobuf:"varint,56,opt,name=large,proto3" json:"large,omitempty"`                            // some of its arguments, its result or its output are kept by reference
+	HasLog         bool                   `protobuf:"varint,57,opt,name=has_log,json=hasLog,proto3" json:"has_log,omitempty"`            // one of its attempts has printed something that is kept
+	Step           *Step                  `protobuf:"bytes,60,opt,name=step,proto3" json:"step,omitempty"`                               // of a call that a workflow made: which one
+	Workflow       []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                       // the workflow that the function answered with: the call ends as it does
+	Awaits         []*Awaited             `protobuf:"bytes,62,rep,name=awaits,proto3" json:"awaits,omitempty"`                           // of a workflow: events that it waits for; filled in when asked for
+	Rerun          *Rerun                 `protobuf:"bytes,63,opt,name=rerun,proto3" json:"rerun,omitempty"`                             // of a workflow that runs another one again: filled in when asked for with its arguments
+	Again          []byte                 `protobuf:"bytes,64,opt,name=again,proto3" json:"again,omitempty"`                             // of a workflow: what runs it again; filled in likewise
+	Trace          []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                             // where it stands in a trace that came from outside (messages/trace.go); none: its run is its trace
+	Held           Hold                   `protobuf:"varint,80,opt,name=held,proto3,enum=flow.v1.Hold" json:"held,omitempty"`            // why a queued call is in no mailbox
+	NotBefore      int64                  `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`   // when a delayed call is or was due, in microseconds
+	Kind           FunctionKind           `protobuf:"varint,82,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
+	Scope          uint32                 `protobuf:"varint,83,opt,name=scope,proto3" json:"scope,omitempty"`                                          // the number of the socket or class that mailbox_key belongs to; 0: it has no key
+	MailboxKey     string                 `protobuf:"bytes,84,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`               // for a method, the actor's ID
+	Permit         bool                   `protobuf:"varint,85,opt,name=permit,proto3" json:"permit,omitempty"`                                        // the call counts toward its key's concurrency
+	Ticket         uint64                 `protobuf:"varint,86,opt,name=ticket,proto3" json:"ticket,omitempty"`                                        // the call's position among the woken calls or the permit holders that wait for a slot
+	Affinity       uint32                 `protobuf:"varint,87,opt,name=affinity,proto3" json:"affinity,omitempty"`                                    // the index of the slot that ran the last turn, plus 1
+	Group          uint64                 `protobuf:"varint,88,opt,name=group,proto3" json:"group,omitempty"`                                          // identifies a leader and its followers; 0: the call is neither, or all have ended
+	Leader         []byte                 `protobuf:"bytes,89,opt,name=leader,proto3" json:"leader,omitempty"`                                         // of a follower: the call that it follows, or whose outcome it took
+	Reminder       bool                   `protobuf:"varint,90,opt,name=reminder,proto3" json:"reminder,omitempty"`                                    // an actor set this call as a reminder
+	Items          uint64                 `protobuf:"varint,91,opt,name=items,proto3" json:"items,omitempty"`                                          // the number of items committed so far
+	Appended       bool                   `protobuf:"varint,92,opt,name=appended,proto3" json:"appended,omitempty"`                                    // the call has a checkpoint or items
+	Stalled        string                 `protobuf:"bytes,93,opt,name=stalled,proto3" json:"stalled,omitempty"`                                       // why the call cannot continue
+	Stalls         uint32                 `protobuf:"varint,700,opt,name=stalls,proto3" json:"stalls,omitempty"`                                       // how often it has stalled; from LevelStalls on
+	Snoozes        uint32                 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                                     // attempts that ended with a snooze
+	LastError      *Failure               `protobuf:"bytes,702,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`                 // of an open call that has stalled or has a deadline
+	DeadlineAt     int64                  `protobuf:"varint,703,opt,name=deadline_at,json=deadlineAt,proto3" json:"deadline_at,omitempty"`             // microseconds; 0: it has no deadline
+	SharesDeadline bool                   `protobuf:"varint,704,opt,name=shares_deadline,json=sharesDeadline,proto3" json:"shares_deadline,omitempty"` // the timer of its deadline belongs to its block
+	Overdue        bool                   `protobuf:"varint,705,opt,name=overdue,proto3" json:"overdue,omitempty"`                                     // its deadline has cancelled the durable call
+	ResolveKey     string                 `protobuf:"bytes,706,opt,name=resolve_key,json=resolveKey,proto3" json:"resolve_key,omitempty"`              // of the Resolution that ended it
+	Paused         bool                   `protobuf:"varint,94,opt,name=paused,proto3" json:"paused,omitempty"`                                        // a user paused the durable call
+	Cause          string                 `protobuf:"bytes,100,opt,name=cause,proto3" json:"cause,omitempty"`                                          // the cause that waiting describes; filled in by reads, never stored
+	Tags           []string               `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`                                            // KEY=VALUE, sorted
+	MaxRetries     int32                  `protobuf:"varint,111,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"`             // filled in by reads, never stored
+	Progress       *Progress              `protobuf:"bytes,112,opt,name=progress,proto3" json:"progress,omitempty"`                                    // the last report of the last attempt that ended, if it had a message or data
+	Artifacts      []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                                  // as in the last attempt's Complete; stored apart from the record
+	HasArtifacts   bool                   `protobuf:"varint,221,opt,name=has_artifacts,json=hasArtifacts,proto3" json:"has_artifacts,omitempty"`
+	RetainedBytes  uint64                 `protobuf:"varint,222,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what the call counts toward Retention.bytes
+	Policy         *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                                     // overrides the socket's settings; read it with Call.Overrides
+	Blocking       bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
+	SeenState      []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
+	SeenEntries    []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"`        // of a failed method: as in its last Complete; may be a reference
+	Asked          []byte                 `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                                       // of an ask: the durable call that is to reply
+	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
+	After          string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
+	LeftHome       bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
+	TurnOffered    bool                   `protobuf:"varint,570,opt,name=turn_offered,json=turnOffered,proto3" json:"turn_offered,omitempty"`       // the next attempt number is reserved for the slot of the call's step
+	ClaimRefused   bool                   `protobuf:"varint,571,opt,name=claim_refused,json=claimRefused,proto3" json:"claim_refused,omitempty"`    // the round offers no more turns
+	UnpreparedOn   []string               `protobuf:"bytes,450,rep,name=unprepared_on,json=unpreparedOn,proto3" json:"unprepared_on,omitempty"`     // the nodes that could not prepare the commit for its next attempt
+	SameCommit     string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
+	NeededVersion  string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // with HOLD_VERSION, the version that it waits for
+	TriedVersion   string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // if it stalled because its version has no node, the code on which it did not replay
+	RepairedAs     []byte                 `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`           // as in CallInfo; filled in by reads, never stored
+	RunTags        *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`                    // unset if there are none
+	SetTags        []string               `protobuf:"bytes,721,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`                    // the tags that its code has set, sorted; none has the key of a sent tag
+	HidesTags      bool                   `protobuf:"varint,722,opt,name=hides_tags,json=hidesTags,proto3" json:"hides_tags,omitempty"`             // its result is cached, so its code sees no tags and passes none on
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Call) Reset() {
@@ -1783,6 +1790,55 @@ func (x *Call) GetAppended() bool {
 func (x *Call) GetStalled() string {
 	if x != nil {
 		return x.Stalled
+	}
+	return ""
+}
+
+func (x *Call) GetStalls() uint32 {
+	if x != nil {
+		return x.Stalls
+	}
+	return 0
+}
+
+func (x *Call) GetSnoozes() uint32 {
+	if x != nil {
+		return x.Snoozes
+	}
+	return 0
+}
+
+func (x *Call) GetLastError() *Failure {
+	if x != nil {
+		return x.LastError
+	}
+	return nil
+}
+
+func (x *Call) GetDeadlineAt() int64 {
+	if x != nil {
+		return x.DeadlineAt
+	}
+	return 0
+}
+
+func (x *Call) GetSharesDeadline() bool {
+	if x != nil {
+		return x.SharesDeadline
+	}
+	return false
+}
+
+func (x *Call) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
+func (x *Call) GetResolveKey() string {
+	if x != nil {
+		return x.ResolveKey
 	}
 	return ""
 }
@@ -2423,6 +2479,11 @@ type StepPolicy struct {
 	Retrydelay *int64 `protobuf:"varint,2,opt,name=retrydelay,proto3,oneof" json:"retrydelay,omitempty"`
 	// The time limit of one attempt, in milliseconds. If 0, there is no limit.
 	Timelimit *int64 `protobuf:"varint,3,opt,name=timelimit,proto3,oneof" json:"timelimit,omitempty"`
+	// What happens when no retry is left, either `fail` or `stall`. Requires feature level 14.
+	AfterRetries string `protobuf:"bytes,10,opt,name=after_retries,json=afterRetries,proto3" json:"after_retries,omitempty"`
+	// The time limit of the whole call from when it is due, in milliseconds. If 0, there is none.
+	// Requires feature level 14.
+	Deadline *int64 `protobuf:"varint,11,opt,name=deadline,proto3,oneof" json:"deadline,omitempty"`
 	// Exception classes that are not retried, in addition to those of the socket.
 	NoRetry       []string `protobuf:"bytes,4,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2476,6 +2537,20 @@ func (x *StepPolicy) GetRetrydelay() int64 {
 func (x *StepPolicy) GetTimelimit() int64 {
 	if x != nil && x.Timelimit != nil {
 		return *x.Timelimit
+	}
+	return 0
+}
+
+func (x *StepPolicy) GetAfterRetries() string {
+	if x != nil {
+		return x.AfterRetries
+	}
+	return ""
+}
+
+func (x *StepPolicy) GetDeadline() int64 {
+	if x != nil && x.Deadline != nil {
+		return *x.Deadline
 	}
 	return 0
 }
@@ -5938,6 +6013,7 @@ type Complete struct {
 	Outdated      bool                   `protobuf:"varint,290,opt,name=outdated,proto3" json:"outdated,omitempty"`                         // with RELEASED: a read-only method needs the state that its slot has written since
 	Claim         int64                  `protobuf:"varint,570,opt,name=claim,proto3" json:"claim,omitempty"`                               // of a step: the time of the parent's next turn, which the slot has started; otherwise 0
 	Unprepared    bool                   `protobuf:"varint,450,opt,name=unprepared,proto3" json:"unprepared,omitempty"`                     // the node cannot prepare the commit; the outcome applies only if no node can
+	Snooze        *Snooze                `protobuf:"bytes,700,opt,name=snooze,proto3" json:"snooze,omitempty"`                              // with EXCEPTION: the function has snoozed; ignored below LevelStalls
 	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`                          // the last report, if it has a message or data
 	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                        // a JSON object that maps names to stored handles
 	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"` // of a method that failed: its reads of stored maps, as a JSON list of MapRead
@@ -6103,6 +6179,13 @@ func (x *Complete) GetUnprepared() bool {
 	return false
 }
 
+func (x *Complete) GetSnooze() *Snooze {
+	if x != nil {
+		return x.Snooze
+	}
+	return nil
+}
+
 func (x *Complete) GetProgress() *Progress {
 	if x != nil {
 		return x.Progress
@@ -6138,6 +6221,59 @@ func (x *Complete) GetSetTags() []string {
 	return nil
 }
 
+// Snooze asks for another attempt that uses no retry.
+type Snooze struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         int64                  `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // milliseconds
+	Pause         string                 `protobuf:"bytes,2,opt,name=pause,proto3" json:"pause,omitempty"`  // PauseLimit, PauseKey or empty
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Snooze) Reset() {
+	*x = Snooze{}
+	mi := &file_messages_commands_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Snooze) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Snooze) ProtoMessage() {}
+
+func (x *Snooze) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Snooze.ProtoReflect.Descriptor instead.
+func (*Snooze) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *Snooze) GetAfter() int64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *Snooze) GetPause() string {
+	if x != nil {
+		return x.Pause
+	}
+	return ""
+}
+
 // CompleteBatch ends several attempts, in order; each is answered by itself. One
 // without session and slot is of those of the one before.
 type CompleteBatch struct {
@@ -6149,7 +6285,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6161,7 +6297,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6174,7 +6310,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -6196,7 +6332,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6208,7 +6344,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6221,7 +6357,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -6257,7 +6393,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6269,7 +6405,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6282,7 +6418,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -6309,7 +6445,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6321,7 +6457,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6334,7 +6470,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -6358,7 +6494,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6370,7 +6506,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6383,7 +6519,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -6418,7 +6554,7 @@ type SetDiskHold struct {
 
 func (x *SetDiskHold) Reset() {
 	*x = SetDiskHold{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6430,7 +6566,7 @@ func (x *SetDiskHold) String() string {
 func (*SetDiskHold) ProtoMessage() {}
 
 func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6443,7 +6579,7 @@ func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiskHold.ProtoReflect.Descriptor instead.
 func (*SetDiskHold) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SetDiskHold) GetOn() bool {
@@ -6455,27 +6591,30 @@ func (x *SetDiskHold) GetOn() bool {
 
 // ConfigureProcessor tells a partition what it needs of a processor.
 type ConfigureProcessor struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Processor   string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
-	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Commit      string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`   // calls are leased to slots of this commit
-	Status      string                 `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`   // requested: running, paused, stopped; actual failure: failed
-	Message     string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"` // e.g. building environment; shown by calls that wait
-	Retries     int32                  `protobuf:"varint,6,opt,name=retries,proto3" json:"retries,omitempty"`
-	Retrydelay  int64                  `protobuf:"varint,7,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"` // milliseconds
-	Timelimit   int64                  `protobuf:"varint,8,opt,name=timelimit,proto3" json:"timelimit,omitempty"`   // milliseconds
-	Ratelimit   string                 `protobuf:"bytes,9,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
-	BuiltinEcho bool                   `protobuf:"varint,10,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
-	Module      string                 `protobuf:"bytes,11,opt,name=module,proto3" json:"module,omitempty"`
-	NoRetry     []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`            // types of errors that are not tried again
-	Concurrency int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                  // the most of its slots that hold calls at the same time; 0: all
-	Code        *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                                 // what the commit is of; unset below feature level 3
-	Since       uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                              // index of the model's log that this follows from
-	Strict      bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                            // no slot gets a call while more than concurrency slots hold calls
-	Canary      *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                            // from LevelRollouts on
-	RolledBack  bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
-	Versions    []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                        // the versions other than the commit that have a ready node, sorted
-	Missing     []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Processor    string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Name         string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Commit       string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`   // calls are leased to slots of this commit
+	Status       string                 `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`   // requested: running, paused, stopped; actual failure: failed
+	Message      string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"` // e.g. building environment; shown by calls that wait
+	Retries      int32                  `protobuf:"varint,6,opt,name=retries,proto3" json:"retries,omitempty"`
+	Retrydelay   int64                  `protobuf:"varint,7,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"` // milliseconds
+	Timelimit    int64                  `protobuf:"varint,8,opt,name=timelimit,proto3" json:"timelimit,omitempty"`   // milliseconds
+	Ratelimit    string                 `protobuf:"bytes,9,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
+	BuiltinEcho  bool                   `protobuf:"varint,10,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
+	Module       string                 `protobuf:"bytes,11,opt,name=module,proto3" json:"module,omitempty"`
+	NoRetry      []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`                 // types of errors that are not tried again
+	AfterRetries string                 `protobuf:"bytes,700,opt,name=after_retries,json=afterRetries,proto3" json:"after_retries,omitempty"` // as in Processor
+	Deadline     int64                  `protobuf:"varint,701,opt,name=deadline,proto3" json:"deadline,omitempty"`                            // milliseconds
+	OnStall      string                 `protobuf:"bytes,702,opt,name=on_stall,json=onStall,proto3" json:"on_stall,omitempty"`                // the ID of the socket that gets a call for each stall
+	Concurrency  int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                       // the most of its slots that hold calls at the same time; 0: all
+	Code         *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                                      // what the commit is of; unset below feature level 3
+	Since        uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                                   // index of the model's log that this follows from
+	Strict       bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                                 // no slot gets a call while more than concurrency slots hold calls
+	Canary       *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                                 // from LevelRollouts on
+	RolledBack   bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`      // a rollback deployed the commit; from LevelCanaryEvidence on
+	Versions     []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                             // the versions other than the commit that have a ready node, sorted
+	Missing      []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                               // the retired functions that the current version lacks, sorted
 	// Limits the running calls of all slots, while concurrency counts only the slots that are not wide. If
 	// it is 0, the limit is concurrency, and if it is -1, there is none. From LevelConcurrency on.
 	CallLimit     int32         `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
@@ -6486,7 +6625,7 @@ type ConfigureProcessor struct {
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6637,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6650,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -6596,6 +6735,27 @@ func (x *ConfigureProcessor) GetNoRetry() []string {
 		return x.NoRetry
 	}
 	return nil
+}
+
+func (x *ConfigureProcessor) GetAfterRetries() string {
+	if x != nil {
+		return x.AfterRetries
+	}
+	return ""
+}
+
+func (x *ConfigureProcessor) GetDeadline() int64 {
+	if x != nil {
+		return x.Deadline
+	}
+	return 0
+}
+
+func (x *ConfigureProcessor) GetOnStall() string {
+	if x != nil {
+		return x.OnStall
+	}
+	return ""
 }
 
 func (x *ConfigureProcessor) GetConcurrency() int32 {
@@ -6684,7 +6844,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6696,7 +6856,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6709,7 +6869,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -6768,7 +6928,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6780,7 +6940,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6793,7 +6953,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -6844,7 +7004,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6856,7 +7016,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6869,7 +7029,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -6913,7 +7073,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6925,7 +7085,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6938,7 +7098,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -6978,7 +7138,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7150,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7163,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -7059,7 +7219,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7071,7 +7231,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7084,7 +7244,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -7124,6 +7284,8 @@ type ConfigureSocket struct {
 	Overflow       string                 `protobuf:"bytes,18,opt,name=overflow,proto3" json:"overflow,omitempty"`                                    // block or dead_letter; empty: block
 	Ratelimit      string                 `protobuf:"bytes,41,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`                                  // N/s, N/m or N/h; empty: none
 	NoRetry        []string               `protobuf:"bytes,42,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`                       // types of errors that are not tried again, with those of the processor
+	AfterRetries   string                 `protobuf:"bytes,700,opt,name=after_retries,json=afterRetries,proto3" json:"after_retries,omitempty"`       // as in Socket
+	Deadline       *int64                 `protobuf:"varint,701,opt,name=deadline,proto3,oneof" json:"deadline,omitempty"`                            // milliseconds
 	Queue          string                 `protobuf:"bytes,43,opt,name=queue,proto3" json:"queue,omitempty"`                                          // queue id, if its home is another partition
 	QueuePartition uint32                 `protobuf:"varint,44,opt,name=queue_partition,json=queuePartition,proto3" json:"queue_partition,omitempty"` // that partition: it is told when the socket is full
 	Retention      *Retention             `protobuf:"bytes,51,opt,name=retention,proto3" json:"retention,omitempty"`                                  // unset: the defaults
@@ -7142,7 +7304,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7316,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7329,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -7310,6 +7472,20 @@ func (x *ConfigureSocket) GetNoRetry() []string {
 	return nil
 }
 
+func (x *ConfigureSocket) GetAfterRetries() string {
+	if x != nil {
+		return x.AfterRetries
+	}
+	return ""
+}
+
+func (x *ConfigureSocket) GetDeadline() int64 {
+	if x != nil && x.Deadline != nil {
+		return *x.Deadline
+	}
+	return 0
+}
+
 func (x *ConfigureSocket) GetQueue() string {
 	if x != nil {
 		return x.Queue
@@ -7413,7 +7589,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7425,7 +7601,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7438,7 +7614,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Schedule) GetCron() string {
@@ -7531,7 +7707,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7543,7 +7719,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7556,7 +7732,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -7649,7 +7825,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7661,7 +7837,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7674,7 +7850,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -7716,7 +7892,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7728,7 +7904,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7741,7 +7917,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -7827,7 +8003,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7839,7 +8015,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7852,7 +8028,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -7993,7 +8169,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8005,7 +8181,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8018,7 +8194,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -8062,7 +8238,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8074,7 +8250,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8087,7 +8263,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -8194,7 +8370,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8206,7 +8382,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8219,7 +8395,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -8260,7 +8436,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8272,7 +8448,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8285,7 +8461,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -8359,7 +8535,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8371,7 +8547,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8384,7 +8560,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -8443,7 +8619,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8455,7 +8631,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8468,7 +8644,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -8519,7 +8695,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8531,7 +8707,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8544,7 +8720,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -8590,7 +8766,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8602,7 +8778,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8615,7 +8791,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -8670,7 +8846,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8682,7 +8858,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8695,7 +8871,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -8771,7 +8947,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8783,7 +8959,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8796,7 +8972,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -8867,7 +9043,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8879,7 +9055,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8892,7 +9068,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -8921,7 +9097,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8933,7 +9109,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8946,7 +9122,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -8979,7 +9155,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8991,7 +9167,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9004,7 +9180,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -9066,7 +9242,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9078,7 +9254,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9091,7 +9267,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -9120,7 +9296,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9308,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9321,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Ingest) GetSource() string {
@@ -9222,7 +9398,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9234,7 +9410,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9247,7 +9423,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -9323,7 +9499,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9335,7 +9511,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9348,7 +9524,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -9368,7 +9544,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9380,7 +9556,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9393,7 +9569,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -9412,7 +9588,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9424,7 +9600,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9437,7 +9613,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -9463,7 +9639,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9475,7 +9651,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9488,7 +9664,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -9537,7 +9713,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9549,7 +9725,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9562,7 +9738,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -9590,7 +9766,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9602,7 +9778,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9615,7 +9791,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -9652,7 +9828,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9664,7 +9840,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9677,7 +9853,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -9766,7 +9942,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9778,7 +9954,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9791,7 +9967,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -9855,7 +10031,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9867,7 +10043,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9880,7 +10056,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -9960,7 +10136,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9972,7 +10148,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9985,7 +10161,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -10035,7 +10211,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10047,7 +10223,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10060,7 +10236,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -10088,7 +10264,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10100,7 +10276,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10113,7 +10289,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -10142,7 +10318,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10154,7 +10330,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10167,7 +10343,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -10221,7 +10397,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10233,7 +10409,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10246,7 +10422,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Changes) GetBase() string {
@@ -10436,7 +10612,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10448,7 +10624,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10461,7 +10637,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -10495,7 +10671,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10507,7 +10683,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10520,7 +10696,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -10543,7 +10719,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10555,7 +10731,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10568,7 +10744,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -10663,7 +10839,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10675,7 +10851,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10688,7 +10864,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -10879,7 +11055,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10891,7 +11067,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10904,7 +11080,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -10946,7 +11122,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10958,7 +11134,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10971,7 +11147,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -11061,7 +11237,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11073,7 +11249,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11086,7 +11262,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -11217,7 +11393,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11229,7 +11405,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11242,7 +11418,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -11356,7 +11532,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11368,7 +11544,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11381,7 +11557,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -11477,7 +11653,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11489,7 +11665,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11502,7 +11678,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -11568,7 +11744,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11580,7 +11756,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11593,7 +11769,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -11641,7 +11817,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11653,7 +11829,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11666,7 +11842,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -11690,7 +11866,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11702,7 +11878,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11715,7 +11891,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -11769,7 +11945,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11781,7 +11957,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11794,7 +11970,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -11857,7 +12033,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11869,7 +12045,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11882,7 +12058,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -11933,7 +12109,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11945,7 +12121,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11958,7 +12134,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -12042,7 +12218,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12054,7 +12230,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12067,7 +12243,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -12106,7 +12282,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12118,7 +12294,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12131,7 +12307,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -12189,13 +12365,14 @@ type RetryNow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	Stalled       bool                   `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"` // instead, restore the retries of stalled calls; from LevelStalls on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12207,7 +12384,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12220,7 +12397,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -12237,6 +12414,82 @@ func (x *RetryNow) GetBy() string {
 	return ""
 }
 
+func (x *RetryNow) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
+	}
+	return false
+}
+
+// Resolution ends a stalled call without running its code. It needs LevelStalls.
+type Resolution struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	Result        []byte                 `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"` // JSON text; if empty, the call fails with its last error
+	Key           string                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`       // identifies a repeated command
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Resolution) Reset() {
+	*x = Resolution{}
+	mi := &file_messages_commands_proto_msgTypes[120]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Resolution) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Resolution) ProtoMessage() {}
+
+func (x *Resolution) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[120]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
+func (*Resolution) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+}
+
+func (x *Resolution) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Resolution) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Resolution) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *Resolution) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 // EraseCalls deletes ended calls and arrivals in the given order, and skips those that are gone. It
 // stops at a call that needs another command, and replies with that call's ID. It needs
 // LevelErasure, like the commands below.
@@ -12249,7 +12502,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12261,7 +12514,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12274,7 +12527,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -12296,7 +12549,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12308,7 +12561,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12321,7 +12574,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -12355,7 +12608,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12367,7 +12620,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12380,7 +12633,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -12406,7 +12659,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12418,7 +12671,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12431,7 +12684,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -12495,7 +12748,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12507,7 +12760,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12520,7 +12773,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -12554,7 +12807,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12566,7 +12819,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12579,7 +12832,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -12600,7 +12853,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12612,7 +12865,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12625,7 +12878,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -12654,7 +12907,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12666,7 +12919,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12679,7 +12932,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -12714,7 +12967,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12726,7 +12979,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12739,7 +12992,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -12769,7 +13022,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12781,7 +13034,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12794,7 +13047,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -12865,7 +13118,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12877,7 +13130,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12890,7 +13143,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -13121,7 +13374,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13133,7 +13386,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13146,7 +13399,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -13175,7 +13428,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13187,7 +13440,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13200,7 +13453,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -13236,7 +13489,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13248,7 +13501,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13261,7 +13514,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -13300,7 +13553,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13312,7 +13565,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13325,7 +13578,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -13373,7 +13626,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13385,7 +13638,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13398,7 +13651,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -13419,7 +13672,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13431,7 +13684,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13444,7 +13697,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -13464,7 +13717,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13476,7 +13729,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13489,7 +13742,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -13508,7 +13761,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13520,7 +13773,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13533,7 +13786,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -13549,7 +13802,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13561,7 +13814,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13574,7 +13827,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13620,7 +13873,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13632,7 +13885,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13645,7 +13898,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *By) GetUser() string {
@@ -13723,7 +13976,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13735,7 +13988,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13748,7 +14001,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Function) GetName() string {
@@ -13856,7 +14109,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13868,7 +14121,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13881,7 +14134,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Parameter) GetName() string {
@@ -13942,7 +14195,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13954,7 +14207,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13967,7 +14220,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Update) GetKind() Kind {
@@ -14075,7 +14328,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14087,7 +14340,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14100,7 +14353,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -14151,7 +14404,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14163,7 +14416,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14176,7 +14429,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -14211,7 +14464,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14223,7 +14476,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14236,7 +14489,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -14270,7 +14523,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14282,7 +14535,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14295,7 +14548,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -14364,7 +14617,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14376,7 +14629,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14389,7 +14642,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -14455,7 +14708,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14467,7 +14720,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14480,7 +14733,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -14522,7 +14775,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14534,7 +14787,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14547,7 +14800,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -14577,7 +14830,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14589,7 +14842,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14602,7 +14855,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14648,7 +14901,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14660,7 +14913,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14673,7 +14926,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -14728,7 +14981,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14740,7 +14993,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14753,7 +15006,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -14775,7 +15028,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14787,7 +15040,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14800,7 +15053,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -14834,7 +15087,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14846,7 +15099,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14859,7 +15112,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -14880,7 +15133,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +15145,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +15158,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -14942,7 +15195,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14954,7 +15207,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14967,7 +15220,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -15002,7 +15255,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15014,7 +15267,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15027,7 +15280,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -15056,7 +15309,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15068,7 +15321,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15081,7 +15334,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -15109,7 +15362,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15121,7 +15374,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15134,7 +15387,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Point) GetX() int32 {
@@ -15166,7 +15419,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15178,7 +15431,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15191,7 +15444,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -15272,7 +15525,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15284,7 +15537,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15297,7 +15550,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Report) GetNode() string {
@@ -15363,7 +15616,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15375,7 +15628,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15388,7 +15641,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -15496,7 +15749,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15508,7 +15761,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15521,7 +15774,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15570,7 +15823,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15582,7 +15835,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15595,7 +15848,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15616,7 +15869,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15628,7 +15881,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15641,7 +15894,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15661,7 +15914,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15673,7 +15926,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15686,7 +15939,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15710,7 +15963,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15722,7 +15975,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15735,7 +15988,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Replica) GetNode() string {
@@ -15786,7 +16039,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15798,7 +16051,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15811,7 +16064,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -15868,7 +16121,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15880,7 +16133,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15893,7 +16146,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -15977,7 +16230,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15989,7 +16242,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16002,7 +16255,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Location) GetPath() string {
@@ -16056,7 +16309,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16068,7 +16321,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16081,7 +16334,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -16262,7 +16515,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16274,7 +16527,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16287,7 +16540,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -16307,7 +16560,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16319,7 +16572,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16332,7 +16585,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -16355,7 +16608,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16367,7 +16620,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16380,7 +16633,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -16430,7 +16683,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16442,7 +16695,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16455,7 +16708,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -16497,7 +16750,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16509,7 +16762,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16522,7 +16775,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -16550,7 +16803,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16562,7 +16815,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16575,7 +16828,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16611,7 +16864,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16623,7 +16876,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16636,7 +16889,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16684,7 +16937,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16696,7 +16949,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16709,7 +16962,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -16796,6 +17049,7 @@ type Start struct {
 	Crashes       uint32                 `protobuf:"varint,111,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	Lost          uint32                 `protobuf:"varint,112,opt,name=lost,proto3" json:"lost,omitempty"`
 	MaxRetries    uint32                 `protobuf:"varint,113,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"` // the retries that the call's settings allow
+	Snoozes       uint32                 `protobuf:"varint,700,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                         // as in Call
 	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`       // as in Call
 	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                              // as in Call; the start then has no state
 	HomeWait      int64                  `protobuf:"varint,292,opt,name=home_wait,json=homeWait,proto3" json:"home_wait,omitempty"`       // milliseconds that the call may wait at this slot, which is its actor's home; otherwise 0
@@ -16810,7 +17064,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16822,7 +17076,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16835,7 +17089,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Start) GetSession() string {
@@ -17062,6 +17316,13 @@ func (x *Start) GetMaxRetries() uint32 {
 	return 0
 }
 
+func (x *Start) GetSnoozes() uint32 {
+	if x != nil {
+		return x.Snoozes
+	}
+	return 0
+}
+
 func (x *Start) GetRunAhead() bool {
 	if x != nil {
 		return x.RunAhead
@@ -17131,7 +17392,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17143,7 +17404,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17156,7 +17417,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -17194,7 +17455,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17206,7 +17467,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17219,7 +17480,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Abort) GetSession() string {
@@ -17270,7 +17531,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17282,7 +17543,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17295,7 +17556,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -17343,7 +17604,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17355,7 +17616,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17368,7 +17629,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -17438,7 +17699,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17450,7 +17711,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17463,7 +17724,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17501,7 +17762,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17513,7 +17774,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17526,7 +17787,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17559,7 +17820,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17571,7 +17832,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17584,7 +17845,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17605,7 +17866,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17617,7 +17878,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17630,7 +17891,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17658,7 +17919,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17670,7 +17931,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17683,7 +17944,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17713,7 +17974,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17725,7 +17986,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17738,7 +17999,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -17770,7 +18031,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17782,7 +18043,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17795,7 +18056,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *MapInfo) GetName() string {
@@ -17842,7 +18103,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17854,7 +18115,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17867,7 +18128,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *MapRange) GetMap() string {
@@ -17932,7 +18193,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17944,7 +18205,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17957,7 +18218,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -17984,7 +18245,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17996,7 +18257,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18009,7 +18270,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -18029,7 +18290,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18041,7 +18302,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18054,7 +18315,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -18074,7 +18335,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18086,7 +18347,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18099,7 +18360,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -18118,7 +18379,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18130,7 +18391,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18143,7 +18404,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -18156,7 +18417,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18168,7 +18429,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18181,7 +18442,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -18210,7 +18471,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18222,7 +18483,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18235,7 +18496,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -18293,7 +18554,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18305,7 +18566,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18318,7 +18579,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *AppSocket) GetName() string {
@@ -18352,7 +18613,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18364,7 +18625,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18377,7 +18638,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -18421,7 +18682,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18433,7 +18694,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18446,7 +18707,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18495,7 +18756,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18507,7 +18768,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18520,7 +18781,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18597,7 +18858,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18609,7 +18870,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18622,7 +18883,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18651,7 +18912,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18663,7 +18924,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18676,7 +18937,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18696,7 +18957,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18708,7 +18969,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18721,7 +18982,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -18744,7 +19005,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18756,7 +19017,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18769,7 +19030,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -18812,7 +19073,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18824,7 +19085,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18837,7 +19098,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -18899,7 +19160,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xe5\x14\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xd4\x16\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -18976,7 +19237,17 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\breminder\x18Z \x01(\bR\breminder\x12\x14\n" +
 	"\x05items\x18[ \x01(\x04R\x05items\x12\x1a\n" +
 	"\bappended\x18\\ \x01(\bR\bappended\x12\x18\n" +
-	"\astalled\x18] \x01(\tR\astalled\x12\x16\n" +
+	"\astalled\x18] \x01(\tR\astalled\x12\x17\n" +
+	"\x06stalls\x18\xbc\x05 \x01(\rR\x06stalls\x12\x19\n" +
+	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\x120\n" +
+	"\n" +
+	"last_error\x18\xbe\x05 \x01(\v2\x10.flow.v1.FailureR\tlastError\x12 \n" +
+	"\vdeadline_at\x18\xbf\x05 \x01(\x03R\n" +
+	"deadlineAt\x12(\n" +
+	"\x0fshares_deadline\x18\xc0\x05 \x01(\bR\x0esharesDeadline\x12\x19\n" +
+	"\aoverdue\x18\xc1\x05 \x01(\bR\aoverdue\x12 \n" +
+	"\vresolve_key\x18\xc2\x05 \x01(\tR\n" +
+	"resolveKey\x12\x16\n" +
 	"\x06paused\x18^ \x01(\bR\x06paused\x12\x14\n" +
 	"\x05cause\x18d \x01(\tR\x05cause\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12\x1f\n" +
@@ -19047,20 +19318,24 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05round\x18\x02 \x01(\rR\x05round\x12\x18\n" +
 	"\asockets\x18\x03 \x03(\tR\asockets\x12\x16\n" +
 	"\x06passed\x18\x04 \x01(\bR\x06passed\x12\x14\n" +
-	"\x05saved\x18\x05 \x01(\bR\x05saved\"\xb7\x01\n" +
+	"\x05saved\x18\x05 \x01(\bR\x05saved\"\x8a\x02\n" +
 	"\n" +
 	"StepPolicy\x12\x1d\n" +
 	"\aretries\x18\x01 \x01(\rH\x00R\aretries\x88\x01\x01\x12#\n" +
 	"\n" +
 	"retrydelay\x18\x02 \x01(\x03H\x01R\n" +
 	"retrydelay\x88\x01\x01\x12!\n" +
-	"\ttimelimit\x18\x03 \x01(\x03H\x02R\ttimelimit\x88\x01\x01\x12\x19\n" +
+	"\ttimelimit\x18\x03 \x01(\x03H\x02R\ttimelimit\x88\x01\x01\x12#\n" +
+	"\rafter_retries\x18\n" +
+	" \x01(\tR\fafterRetries\x12\x1f\n" +
+	"\bdeadline\x18\v \x01(\x03H\x03R\bdeadline\x88\x01\x01\x12\x19\n" +
 	"\bno_retry\x18\x04 \x03(\tR\anoRetryB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"\xef\x01\n" +
+	"_timelimitB\v\n" +
+	"\t_deadline\"\xef\x01\n" +
 	"\aAwaited\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
@@ -19373,7 +19648,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xd1\x05\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xfb\x05\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -19395,12 +19670,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05claim\x18\xba\x04 \x01(\x03R\x05claim\x12\x1f\n" +
 	"\n" +
 	"unprepared\x18\xc2\x03 \x01(\bR\n" +
-	"unprepared\x12-\n" +
+	"unprepared\x12(\n" +
+	"\x06snooze\x18\xbc\x05 \x01(\v2\x0f.flow.v1.SnoozeR\x06snooze\x12-\n" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12\"\n" +
 	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries\x12\x1b\n" +
 	"\brestarts\x18\x80\x05 \x03(\tR\brestarts\x12\x1a\n" +
-	"\bset_tags\x18\xd0\x05 \x03(\tR\asetTags:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
+	"\bset_tags\x18\xd0\x05 \x03(\tR\asetTags:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"4\n" +
+	"\x06Snooze\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x03R\x05after\x12\x14\n" +
+	"\x05pause\x18\x02 \x01(\tR\x05pause\"N\n" +
 	"\rCompleteBatch\x12/\n" +
 	"\tcompletes\x18\x01 \x03(\v2\x11.flow.v1.CompleteR\tcompletes:\f\x8a\xb5\x18\b\b\r\x10\x01\x18\x00 \x01\"X\n" +
 	"\x06Cancel\x12\x12\n" +
@@ -19417,7 +19696,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xb8\x05\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\x97\x06\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -19433,7 +19712,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fbuiltin_echo\x18\n" +
 	" \x01(\bR\vbuiltinEcho\x12\x16\n" +
 	"\x06module\x18\v \x01(\tR\x06module\x12\x19\n" +
-	"\bno_retry\x18) \x03(\tR\anoRetry\x12 \n" +
+	"\bno_retry\x18) \x03(\tR\anoRetry\x12$\n" +
+	"\rafter_retries\x18\xbc\x05 \x01(\tR\fafterRetries\x12\x1b\n" +
+	"\bdeadline\x18\xbd\x05 \x01(\x03R\bdeadline\x12\x1a\n" +
+	"\bon_stall\x18\xbe\x05 \x01(\tR\aonStall\x12 \n" +
 	"\vconcurrency\x18* \x01(\x05R\vconcurrency\x12!\n" +
 	"\x04code\x18+ \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
 	"\x05since\x18, \x01(\x04R\x05since\x12\x16\n" +
@@ -19479,7 +19761,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xda\b\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xaf\t\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -19507,7 +19789,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fgate_timeout\x18\x11 \x01(\x03R\vgateTimeout\x12\x1a\n" +
 	"\boverflow\x18\x12 \x01(\tR\boverflow\x12\x1c\n" +
 	"\tratelimit\x18) \x01(\tR\tratelimit\x12\x19\n" +
-	"\bno_retry\x18* \x03(\tR\anoRetry\x12\x14\n" +
+	"\bno_retry\x18* \x03(\tR\anoRetry\x12$\n" +
+	"\rafter_retries\x18\xbc\x05 \x01(\tR\fafterRetries\x12 \n" +
+	"\bdeadline\x18\xbd\x05 \x01(\x03H\x03R\bdeadline\x88\x01\x01\x12\x14\n" +
 	"\x05queue\x18+ \x01(\tR\x05queue\x12'\n" +
 	"\x0fqueue_partition\x18, \x01(\rR\x0equeuePartition\x120\n" +
 	"\tretention\x183 \x01(\v2\x12.flow.v1.RetentionR\tretention\x12-\n" +
@@ -19525,7 +19809,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"\x80\x02\n" +
+	"_timelimitB\v\n" +
+	"\t_deadline\"\x80\x02\n" +
 	"\bSchedule\x12\x12\n" +
 	"\x04cron\x18\x01 \x01(\tR\x04cron\x12\x1a\n" +
 	"\btimezone\x18\x02 \x01(\tR\btimezone\x12\x1a\n" +
@@ -19953,10 +20238,17 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05rerun\x18\x04 \x01(\tR\x05rerun\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04from\x18\x06 \x01(\tR\x04from\x12\x16\n" +
-	"\x06socket\x18\a \x01(\tR\x06socket\"<\n" +
+	"\x06socket\x18\a \x01(\tR\x06socket\"V\n" +
 	"\bRetryNow\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by:\f\x8a\xb5\x18\b\bR\x10\x01\x18\x00 \x01\",\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x18\n" +
+	"\astalled\x18\x03 \x01(\bR\astalled:\f\x8a\xb5\x18\b\bR\x10\x01\x18\x00 \x01\"h\n" +
+	"\n" +
+	"Resolution\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x16\n" +
+	"\x06result\x18\x03 \x01(\fR\x06result\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\tR\x03key:\f\x8a\xb5\x18\b\bQ\x10\x01\x18\x00 \x01\",\n" +
 	"\n" +
 	"EraseCalls\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids:\f\x8a\xb5\x18\b\b`\x10\x01\x18\x00 \x01\"i\n" +
@@ -20319,7 +20611,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xae\t\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xc9\t\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -20357,7 +20649,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acrashes\x18o \x01(\rR\acrashes\x12\x12\n" +
 	"\x04lost\x18p \x01(\rR\x04lost\x12\x1f\n" +
 	"\vmax_retries\x18q \x01(\rR\n" +
-	"maxRetries\x12\x1c\n" +
+	"maxRetries\x12\x19\n" +
+	"\asnoozes\x18\xbc\x05 \x01(\rR\asnoozes\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
 	"\thome_wait\x18\xa4\x02 \x01(\x03R\bhomeWait\x12\x19\n" +
@@ -20619,7 +20912,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 210)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 212)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -20685,177 +20978,179 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ExpiredSlot)(nil),         // 61: flow.v1.ExpiredSlot
 	(*ForgetNode)(nil),          // 62: flow.v1.ForgetNode
 	(*Complete)(nil),            // 63: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 64: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 65: flow.v1.Cancel
-	(*BlockParent)(nil),         // 66: flow.v1.BlockParent
-	(*Tick)(nil),                // 67: flow.v1.Tick
-	(*ClockGap)(nil),            // 68: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 69: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 70: flow.v1.ConfigureProcessor
-	(*QueueRouting)(nil),        // 71: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 72: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 73: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 74: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 75: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 76: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 77: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 78: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 79: flow.v1.ScheduleState
-	(*Leap)(nil),                // 80: flow.v1.Leap
-	(*FireSchedule)(nil),        // 81: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 82: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 83: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 84: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 85: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 86: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 87: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 88: flow.v1.Backfill
-	(*Ticked)(nil),              // 89: flow.v1.Ticked
-	(*Retention)(nil),           // 90: flow.v1.Retention
-	(*PlugTo)(nil),              // 91: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 92: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 93: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 94: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 95: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 96: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 97: flow.v1.Ingest
-	(*IngestItem)(nil),          // 98: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 99: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 100: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 101: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 102: flow.v1.Deliver
-	(*Parcel)(nil),              // 103: flow.v1.Parcel
-	(*Delivered)(nil),           // 104: flow.v1.Delivered
-	(*KeyRules)(nil),            // 105: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 106: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 107: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 108: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 109: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 110: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 111: flow.v1.RemoveClass
-	(*Changes)(nil),             // 112: flow.v1.Changes
-	(*AskReply)(nil),            // 113: flow.v1.AskReply
-	(*JournalRef)(nil),          // 114: flow.v1.JournalRef
-	(*Reminder)(nil),            // 115: flow.v1.Reminder
-	(*Request)(nil),             // 116: flow.v1.Request
-	(*SendCall)(nil),            // 117: flow.v1.SendCall
-	(*AppendItems)(nil),         // 118: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 119: flow.v1.TurnInput
-	(*Turn)(nil),                // 120: flow.v1.Turn
-	(*TurnStart)(nil),           // 121: flow.v1.TurnStart
-	(*StepStart)(nil),           // 122: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 123: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 124: flow.v1.Orphan
-	(*RerunCall)(nil),           // 125: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 126: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 127: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 128: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 129: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 130: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 131: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 132: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 133: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 134: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 135: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 136: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 137: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 138: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 139: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 140: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 141: flow.v1.Found
-	(*NodeInfo)(nil),            // 142: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 143: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 144: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 145: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 146: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 147: flow.v1.EndRepair
-	(*SetForming)(nil),          // 148: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 149: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 150: flow.v1.Rebalance
-	(*Create)(nil),              // 151: flow.v1.Create
-	(*By)(nil),                  // 152: flow.v1.By
-	(*Function)(nil),            // 153: flow.v1.Function
-	(*Parameter)(nil),           // 154: flow.v1.Parameter
-	(*Update)(nil),              // 155: flow.v1.Update
-	(*Delete)(nil),              // 156: flow.v1.Delete
-	(*StoreCommit)(nil),         // 157: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 158: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 159: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 160: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 161: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 162: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 163: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 164: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 165: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 166: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 167: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 168: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 169: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 170: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 171: flow.v1.SocketPlace
-	(*Point)(nil),               // 172: flow.v1.Point
-	(*ModelChange)(nil),         // 173: flow.v1.ModelChange
-	(*Report)(nil),              // 174: flow.v1.Report
-	(*DeploymentReport)(nil),    // 175: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 176: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 177: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 178: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 179: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 180: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 181: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 182: flow.v1.ErrorInfo
-	(*Location)(nil),            // 183: flow.v1.Location
-	(*Reply)(nil),               // 184: flow.v1.Reply
-	(*Replies)(nil),             // 185: flow.v1.Replies
-	(*ChunkPut)(nil),            // 186: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 187: flow.v1.Enqueued
-	(*Changed)(nil),             // 188: flow.v1.Changed
-	(*Deliveries)(nil),          // 189: flow.v1.Deliveries
-	(*Completed)(nil),           // 190: flow.v1.Completed
-	(*CallReply)(nil),           // 191: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 192: flow.v1.DeadLetter
-	(*Start)(nil),               // 193: flow.v1.Start
-	(*Spacing)(nil),             // 194: flow.v1.Spacing
-	(*Abort)(nil),               // 195: flow.v1.Abort
-	(*ImportActors)(nil),        // 196: flow.v1.ImportActors
-	(*ActorData)(nil),           // 197: flow.v1.ActorData
-	(*DueReminder)(nil),         // 198: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 199: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 200: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 201: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 202: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 203: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 204: flow.v1.MapInfo
-	(*MapRange)(nil),            // 205: flow.v1.MapRange
-	(*MapPage)(nil),             // 206: flow.v1.MapPage
-	(*Notified)(nil),            // 207: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 208: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 209: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 210: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 211: flow.v1.Ended
-	(*Manifest)(nil),            // 212: flow.v1.Manifest
-	(*AppSocket)(nil),           // 213: flow.v1.AppSocket
-	(*Progress)(nil),            // 214: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 215: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 216: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 217: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 218: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 219: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 220: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 221: flow.v1.LeaseBlobs
-	nil,                         // 222: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 223: flow.v1.FunctionKind
-	(*Code)(nil),                // 224: flow.v1.Code
-	(*ExternalCode)(nil),        // 225: flow.v1.ExternalCode
-	(*Object)(nil),              // 226: flow.v1.Object
-	(*Setting)(nil),             // 227: flow.v1.Setting
-	(*Webhook)(nil),             // 228: flow.v1.Webhook
-	(ArgumentKind)(0),           // 229: flow.v1.ArgumentKind
-	(Kind)(0),                   // 230: flow.v1.Kind
-	(*StoredCommit)(nil),        // 231: flow.v1.StoredCommit
-	(*Socket)(nil),              // 232: flow.v1.Socket
-	(*BuildProblem)(nil),        // 233: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 234: flow.v1.BackupStatus
+	(*Snooze)(nil),              // 64: flow.v1.Snooze
+	(*CompleteBatch)(nil),       // 65: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 66: flow.v1.Cancel
+	(*BlockParent)(nil),         // 67: flow.v1.BlockParent
+	(*Tick)(nil),                // 68: flow.v1.Tick
+	(*ClockGap)(nil),            // 69: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 70: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 71: flow.v1.ConfigureProcessor
+	(*QueueRouting)(nil),        // 72: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 73: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 74: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 75: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 76: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 77: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 78: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 79: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 80: flow.v1.ScheduleState
+	(*Leap)(nil),                // 81: flow.v1.Leap
+	(*FireSchedule)(nil),        // 82: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 83: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 84: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 85: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 86: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 87: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 88: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 89: flow.v1.Backfill
+	(*Ticked)(nil),              // 90: flow.v1.Ticked
+	(*Retention)(nil),           // 91: flow.v1.Retention
+	(*PlugTo)(nil),              // 92: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 93: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 94: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 95: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 96: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 97: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 98: flow.v1.Ingest
+	(*IngestItem)(nil),          // 99: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 100: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 101: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 102: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 103: flow.v1.Deliver
+	(*Parcel)(nil),              // 104: flow.v1.Parcel
+	(*Delivered)(nil),           // 105: flow.v1.Delivered
+	(*KeyRules)(nil),            // 106: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 107: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 108: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 109: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 110: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 111: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 112: flow.v1.RemoveClass
+	(*Changes)(nil),             // 113: flow.v1.Changes
+	(*AskReply)(nil),            // 114: flow.v1.AskReply
+	(*JournalRef)(nil),          // 115: flow.v1.JournalRef
+	(*Reminder)(nil),            // 116: flow.v1.Reminder
+	(*Request)(nil),             // 117: flow.v1.Request
+	(*SendCall)(nil),            // 118: flow.v1.SendCall
+	(*AppendItems)(nil),         // 119: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 120: flow.v1.TurnInput
+	(*Turn)(nil),                // 121: flow.v1.Turn
+	(*TurnStart)(nil),           // 122: flow.v1.TurnStart
+	(*StepStart)(nil),           // 123: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 124: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 125: flow.v1.Orphan
+	(*RerunCall)(nil),           // 126: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 127: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 128: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 129: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 130: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 131: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 132: flow.v1.RetryNow
+	(*Resolution)(nil),          // 133: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 134: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 135: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 136: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 137: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 138: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 139: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 140: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 141: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 142: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 143: flow.v1.Found
+	(*NodeInfo)(nil),            // 144: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 145: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 146: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 147: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 148: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 149: flow.v1.EndRepair
+	(*SetForming)(nil),          // 150: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 151: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 152: flow.v1.Rebalance
+	(*Create)(nil),              // 153: flow.v1.Create
+	(*By)(nil),                  // 154: flow.v1.By
+	(*Function)(nil),            // 155: flow.v1.Function
+	(*Parameter)(nil),           // 156: flow.v1.Parameter
+	(*Update)(nil),              // 157: flow.v1.Update
+	(*Delete)(nil),              // 158: flow.v1.Delete
+	(*StoreCommit)(nil),         // 159: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 160: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 161: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 162: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 163: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 164: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 165: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 166: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 167: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 168: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 169: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 170: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 171: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 172: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 173: flow.v1.SocketPlace
+	(*Point)(nil),               // 174: flow.v1.Point
+	(*ModelChange)(nil),         // 175: flow.v1.ModelChange
+	(*Report)(nil),              // 176: flow.v1.Report
+	(*DeploymentReport)(nil),    // 177: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 178: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 179: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 180: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 181: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 182: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 183: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 184: flow.v1.ErrorInfo
+	(*Location)(nil),            // 185: flow.v1.Location
+	(*Reply)(nil),               // 186: flow.v1.Reply
+	(*Replies)(nil),             // 187: flow.v1.Replies
+	(*ChunkPut)(nil),            // 188: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 189: flow.v1.Enqueued
+	(*Changed)(nil),             // 190: flow.v1.Changed
+	(*Deliveries)(nil),          // 191: flow.v1.Deliveries
+	(*Completed)(nil),           // 192: flow.v1.Completed
+	(*CallReply)(nil),           // 193: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 194: flow.v1.DeadLetter
+	(*Start)(nil),               // 195: flow.v1.Start
+	(*Spacing)(nil),             // 196: flow.v1.Spacing
+	(*Abort)(nil),               // 197: flow.v1.Abort
+	(*ImportActors)(nil),        // 198: flow.v1.ImportActors
+	(*ActorData)(nil),           // 199: flow.v1.ActorData
+	(*DueReminder)(nil),         // 200: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 201: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 202: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 203: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 204: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 205: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 206: flow.v1.MapInfo
+	(*MapRange)(nil),            // 207: flow.v1.MapRange
+	(*MapPage)(nil),             // 208: flow.v1.MapPage
+	(*Notified)(nil),            // 209: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 210: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 211: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 212: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 213: flow.v1.Ended
+	(*Manifest)(nil),            // 214: flow.v1.Manifest
+	(*AppSocket)(nil),           // 215: flow.v1.AppSocket
+	(*Progress)(nil),            // 216: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 217: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 218: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 219: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 220: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 221: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 222: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 223: flow.v1.LeaseBlobs
+	nil,                         // 224: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 225: flow.v1.FunctionKind
+	(*Code)(nil),                // 226: flow.v1.Code
+	(*ExternalCode)(nil),        // 227: flow.v1.ExternalCode
+	(*Object)(nil),              // 228: flow.v1.Object
+	(*Setting)(nil),             // 229: flow.v1.Setting
+	(*Webhook)(nil),             // 230: flow.v1.Webhook
+	(ArgumentKind)(0),           // 231: flow.v1.ArgumentKind
+	(Kind)(0),                   // 232: flow.v1.Kind
+	(*StoredCommit)(nil),        // 233: flow.v1.StoredCommit
+	(*Socket)(nil),              // 234: flow.v1.Socket
+	(*BuildProblem)(nil),        // 235: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 236: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -20869,232 +21164,234 @@ var file_messages_commands_proto_depIdxs = []int32{
 	24,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	42,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	223, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	214, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	23,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	18,  // 14: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
-	23,  // 15: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	22,  // 16: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	21,  // 17: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	20,  // 18: flow.v1.Step.closure:type_name -> flow.v1.Closure
-	2,   // 19: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	13,  // 20: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	18,  // 21: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
-	13,  // 22: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	23,  // 23: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	18,  // 24: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
-	18,  // 25: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
-	90,  // 26: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	29,  // 27: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	13,  // 28: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	18,  // 29: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
-	32,  // 30: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	34,  // 31: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	13,  // 32: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 33: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	13,  // 34: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	23,  // 35: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	39,  // 36: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	40,  // 37: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 38: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	26,  // 39: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	38,  // 40: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	42,  // 41: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	43,  // 42: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	45,  // 43: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	26,  // 44: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	19,  // 45: flow.v1.Ask.step:type_name -> flow.v1.Step
-	45,  // 46: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	26,  // 47: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	19,  // 48: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	19,  // 49: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 50: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	15,  // 51: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	41,  // 52: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	51,  // 53: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	13,  // 54: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	23,  // 55: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	18,  // 56: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	103, // 57: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 58: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	61,  // 59: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 60: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	15,  // 61: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	14,  // 62: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	112, // 63: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	214, // 64: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	63,  // 65: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	224, // 66: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	73,  // 67: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	71,  // 68: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	72,  // 69: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	72,  // 70: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	224, // 71: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	91,  // 72: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	92,  // 73: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	154, // 74: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	90,  // 75: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	78,  // 76: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	223, // 77: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	105, // 78: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	78,  // 79: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	80,  // 80: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	13,  // 81: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	83,  // 82: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	13,  // 83: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	82,  // 84: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	86,  // 85: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	83,  // 86: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	82,  // 87: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	182, // 88: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	95,  // 89: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	98,  // 90: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	26,  // 91: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	55,  // 92: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	32,  // 93: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	98,  // 94: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	103, // 95: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	108, // 96: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	152, // 97: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	116, // 98: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	115, // 99: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	202, // 100: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	24,  // 101: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 102: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	114, // 103: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	114, // 104: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	114, // 105: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	113, // 106: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	52,  // 107: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	15,  // 108: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 109: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 110: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	23,  // 111: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 112: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	26,  // 113: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	19,  // 114: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 115: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 116: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 117: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	119, // 118: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	116, // 119: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	52,  // 120: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	120, // 121: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	120, // 122: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	122, // 123: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	223, // 124: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	123, // 125: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	18,  // 126: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	26,  // 127: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	129, // 128: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 129: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	127, // 130: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	136, // 131: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	152, // 132: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	142, // 133: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	222, // 134: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	225, // 135: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	225, // 136: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	142, // 137: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	226, // 138: flow.v1.Create.object:type_name -> flow.v1.Object
-	153, // 139: flow.v1.Create.functions:type_name -> flow.v1.Function
-	213, // 140: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	152, // 141: flow.v1.Create.by:type_name -> flow.v1.By
-	154, // 142: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	223, // 143: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	227, // 144: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	228, // 145: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	229, // 146: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	230, // 147: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	226, // 148: flow.v1.Update.object:type_name -> flow.v1.Object
-	153, // 149: flow.v1.Update.functions:type_name -> flow.v1.Function
-	213, // 150: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	152, // 151: flow.v1.Update.by:type_name -> flow.v1.By
-	162, // 152: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	230, // 153: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	152, // 154: flow.v1.Delete.by:type_name -> flow.v1.By
-	231, // 155: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	152, // 156: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	152, // 157: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	152, // 158: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	230, // 159: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	201, // 160: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	152, // 161: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	182, // 162: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	232, // 163: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	232, // 164: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	162, // 165: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	152, // 166: flow.v1.Rollback.by:type_name -> flow.v1.By
-	152, // 167: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	168, // 168: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	173, // 169: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	152, // 170: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	171, // 171: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	172, // 172: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	151, // 173: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	155, // 174: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	156, // 175: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	175, // 176: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	226, // 177: flow.v1.Report.workers:type_name -> flow.v1.Object
-	212, // 178: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	233, // 179: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	212, // 180: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	180, // 181: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	234, // 182: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	180, // 183: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 184: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	183, // 185: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	182, // 186: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	187, // 187: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	188, // 188: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	190, // 189: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	191, // 190: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	185, // 191: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	186, // 192: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	200, // 193: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	89,  // 194: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	217, // 195: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	184, // 196: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 197: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	226, // 198: flow.v1.Changed.object:type_name -> flow.v1.Object
-	189, // 199: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	226, // 200: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 201: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 202: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	127, // 203: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	130, // 204: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 205: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 206: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 207: flow.v1.Start.again:type_name -> flow.v1.Again
-	224, // 208: flow.v1.Start.code:type_name -> flow.v1.Code
-	223, // 209: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	121, // 210: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	204, // 211: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	18,  // 212: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	194, // 213: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	197, // 214: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	198, // 215: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	202, // 216: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 217: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	199, // 218: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	203, // 219: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	203, // 220: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	79,  // 221: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 222: flow.v1.Ended.call:type_name -> flow.v1.Call
-	153, // 223: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	213, // 224: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	212, // 225: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	232, // 226: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	215, // 227: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	215, // 228: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	216, // 229: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	216, // 230: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	216, // 231: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	232, // [232:232] is the sub-list for method output_type
-	232, // [232:232] is the sub-list for method input_type
-	232, // [232:232] is the sub-list for extension type_name
-	232, // [232:232] is the sub-list for extension extendee
-	0,   // [0:232] is the sub-list for field type_name
+	225, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	15,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
+	216, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	23,  // 14: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	18,  // 15: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
+	23,  // 16: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	22,  // 17: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	21,  // 18: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	20,  // 19: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	2,   // 20: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	13,  // 21: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	18,  // 22: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
+	13,  // 23: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	23,  // 24: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	18,  // 25: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
+	18,  // 26: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
+	91,  // 27: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	29,  // 28: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	13,  // 29: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	18,  // 30: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
+	32,  // 31: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	34,  // 32: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	13,  // 33: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 34: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	13,  // 35: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	23,  // 36: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	39,  // 37: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	40,  // 38: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 39: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	26,  // 40: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	38,  // 41: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	42,  // 42: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	43,  // 43: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	45,  // 44: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	26,  // 45: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	19,  // 46: flow.v1.Ask.step:type_name -> flow.v1.Step
+	45,  // 47: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	26,  // 48: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	19,  // 49: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	19,  // 50: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 51: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	15,  // 52: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	41,  // 53: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	51,  // 54: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	13,  // 55: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	23,  // 56: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	18,  // 57: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	104, // 58: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 59: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	61,  // 60: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 61: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	15,  // 62: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	14,  // 63: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	113, // 64: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	64,  // 65: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
+	216, // 66: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	63,  // 67: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	226, // 68: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	74,  // 69: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	72,  // 70: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	73,  // 71: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	73,  // 72: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	226, // 73: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	92,  // 74: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	93,  // 75: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	156, // 76: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	91,  // 77: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	79,  // 78: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	225, // 79: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	106, // 80: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	79,  // 81: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	81,  // 82: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 83: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	84,  // 84: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 85: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	83,  // 86: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	87,  // 87: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	84,  // 88: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	83,  // 89: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	184, // 90: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	96,  // 91: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	99,  // 92: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	26,  // 93: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	55,  // 94: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	32,  // 95: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	99,  // 96: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	104, // 97: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	109, // 98: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	154, // 99: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	117, // 100: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	116, // 101: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	204, // 102: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	24,  // 103: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 104: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	115, // 105: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	115, // 106: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	115, // 107: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	114, // 108: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	52,  // 109: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	15,  // 110: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 111: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 112: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	23,  // 113: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 114: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	26,  // 115: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	19,  // 116: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 117: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 118: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 119: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	120, // 120: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	117, // 121: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	52,  // 122: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	121, // 123: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	121, // 124: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	123, // 125: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	225, // 126: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	124, // 127: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	18,  // 128: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	26,  // 129: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	130, // 130: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 131: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	128, // 132: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	138, // 133: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	154, // 134: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	144, // 135: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	224, // 136: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	227, // 137: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	227, // 138: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	144, // 139: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	228, // 140: flow.v1.Create.object:type_name -> flow.v1.Object
+	155, // 141: flow.v1.Create.functions:type_name -> flow.v1.Function
+	215, // 142: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	154, // 143: flow.v1.Create.by:type_name -> flow.v1.By
+	156, // 144: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	225, // 145: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	229, // 146: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	230, // 147: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	231, // 148: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	232, // 149: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	228, // 150: flow.v1.Update.object:type_name -> flow.v1.Object
+	155, // 151: flow.v1.Update.functions:type_name -> flow.v1.Function
+	215, // 152: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	154, // 153: flow.v1.Update.by:type_name -> flow.v1.By
+	164, // 154: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	232, // 155: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	154, // 156: flow.v1.Delete.by:type_name -> flow.v1.By
+	233, // 157: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	154, // 158: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	154, // 159: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	154, // 160: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	232, // 161: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	203, // 162: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	154, // 163: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	184, // 164: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	234, // 165: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	234, // 166: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	164, // 167: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	154, // 168: flow.v1.Rollback.by:type_name -> flow.v1.By
+	154, // 169: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	170, // 170: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	175, // 171: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	154, // 172: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	173, // 173: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	174, // 174: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	153, // 175: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	157, // 176: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	158, // 177: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	177, // 178: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	228, // 179: flow.v1.Report.workers:type_name -> flow.v1.Object
+	214, // 180: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	235, // 181: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	214, // 182: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	182, // 183: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	236, // 184: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	182, // 185: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 186: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	185, // 187: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	184, // 188: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	189, // 189: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	190, // 190: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	192, // 191: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	193, // 192: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	187, // 193: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	188, // 194: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	202, // 195: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	90,  // 196: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	219, // 197: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	186, // 198: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 199: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	228, // 200: flow.v1.Changed.object:type_name -> flow.v1.Object
+	191, // 201: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	228, // 202: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 203: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 204: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	128, // 205: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	131, // 206: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 207: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 208: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 209: flow.v1.Start.again:type_name -> flow.v1.Again
+	226, // 210: flow.v1.Start.code:type_name -> flow.v1.Code
+	225, // 211: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	122, // 212: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	206, // 213: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	18,  // 214: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	196, // 215: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	199, // 216: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	200, // 217: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	204, // 218: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 219: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	201, // 220: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	205, // 221: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	205, // 222: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	80,  // 223: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 224: flow.v1.Ended.call:type_name -> flow.v1.Call
+	155, // 225: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	215, // 226: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	214, // 227: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	234, // 228: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	217, // 229: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	217, // 230: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	218, // 231: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	218, // 232: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	218, // 233: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	234, // [234:234] is the sub-list for method output_type
+	234, // [234:234] is the sub-list for method input_type
+	234, // [234:234] is the sub-list for extension type_name
+	234, // [234:234] is the sub-list for extension extendee
+	0,   // [0:234] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -21107,23 +21404,23 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[10].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[29].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[38].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[64].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[71].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[65].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[72].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[92].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[99].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[103].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[160].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[104].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[162].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[171].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[173].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -21141,7 +21438,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   210,
+			NumMessages:   212,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

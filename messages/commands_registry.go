@@ -62,6 +62,7 @@ const (
 	CommandFireSchedules       CommandType = 75
 	CommandBackfill            CommandType = 76
 	CommandRetainCode          CommandType = 77
+	CommandResolution          CommandType = 81
 	CommandRetryNow            CommandType = 82
 	CommandRewindCall          CommandType = 83
 	CommandSetDiskHold         CommandType = 84
@@ -172,6 +173,7 @@ var commands = [...]description{
 	CommandFireSchedules:       {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandBackfill:            {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandRetainCode:          {make: func() proto.Message { return new(RetainCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandResolution:          {make: func() proto.Message { return new(Resolution) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRetryNow:            {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRewindCall:          {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetDiskHold:         {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -340,6 +342,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandBackfill, true
 	case *RetainCode:
 		return CommandRetainCode, true
+	case *Resolution:
+		return CommandResolution, true
 	case *RetryNow:
 		return CommandRetryNow, true
 	case *RewindCall:

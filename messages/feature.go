@@ -413,6 +413,8 @@ const (
 	LevelChildMetrics = 14
 	// LevelKeptCopies is the first level at which an erasure's receipt names the servers' copies of old data.
 	LevelKeptCopies = 14
+	// LevelStalls is the first level with snoozes, deadlines, and stalls of calls that are not durable.
+	LevelStalls = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other
 	// repairs and replacements.
 	LevelSerialRepairs = 14

@@ -1025,6 +1025,12 @@ type Processor struct {
 	GivenUp bool `protobuf:"varint,42,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
 	// Error types that are not retried, such as `ValueError`.
 	NoRetry []string `protobuf:"bytes,44,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
+	// What happens to a call that has no retry left, either `fail` (the default) or `stall`.
+	AfterRetries string `protobuf:"bytes,700,opt,name=after_retries,json=afterRetries,proto3" json:"after_retries,omitempty"`
+	// The time limit for a whole call from when it is due, in milliseconds. If 0, there is no limit.
+	Deadline int64 `protobuf:"varint,701,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	// The name of a socket of this processor. It gets one call each time that a call stalls.
+	OnStall string `protobuf:"bytes,702,opt,name=on_stall,json=onStall,proto3" json:"on_stall,omitempty"`
 	// The code overrides, one for each overridden function. If there are any, `resolvedCommit` has
 	// the form `COMMIT+HASH`, where HASH identifies the overrides.
 	Overrides []*Override `protobuf:"bytes,50,rep,name=overrides,proto3" json:"overrides,omitempty"`
@@ -1466,6 +1472,27 @@ func (x *Processor) GetNoRetry() []string {
 		return x.NoRetry
 	}
 	return nil
+}
+
+func (x *Processor) GetAfterRetries() string {
+	if x != nil {
+		return x.AfterRetries
+	}
+	return ""
+}
+
+func (x *Processor) GetDeadline() int64 {
+	if x != nil {
+		return x.Deadline
+	}
+	return 0
+}
+
+func (x *Processor) GetOnStall() string {
+	if x != nil {
+		return x.OnStall
+	}
+	return ""
 }
 
 func (x *Processor) GetOverrides() []*Override {
@@ -2339,6 +2366,10 @@ type Socket struct {
 	Binding string `protobuf:"bytes,41,opt,name=binding,proto3" json:"binding,omitempty"`
 	// Error types that are not retried, in addition to those set on the processor.
 	NoRetry []string `protobuf:"bytes,42,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`
+	// Overrides the processor's `afterRetries`. For a durable function, it applies to the steps.
+	AfterRetries string `protobuf:"bytes,700,opt,name=after_retries,json=afterRetries,proto3" json:"after_retries,omitempty"`
+	// Overrides the processor's `deadline`.
+	Deadline *int64 `protobuf:"varint,701,opt,name=deadline,proto3,oneof" json:"deadline,omitempty"`
 	// How long finished and cancelled calls are retained, in milliseconds. If 0, the queue's setting
 	// applies.
 	KeepAge int64 `protobuf:"varint,51,opt,name=keep_age,json=keepAge,proto3" json:"keep_age,omitempty"`
@@ -2592,6 +2623,20 @@ func (x *Socket) GetNoRetry() []string {
 		return x.NoRetry
 	}
 	return nil
+}
+
+func (x *Socket) GetAfterRetries() string {
+	if x != nil {
+		return x.AfterRetries
+	}
+	return ""
+}
+
+func (x *Socket) GetDeadline() int64 {
+	if x != nil && x.Deadline != nil {
+		return *x.Deadline
+	}
+	return 0
 }
 
 func (x *Socket) GetKeepAge() int64 {
@@ -6427,7 +6472,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\x99\x19\n" +
+	"\"\x8a\x1a\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -6474,7 +6519,10 @@ const file_messages_model_proto_rawDesc = "" +
 	"\aserving\x18( \x01(\v2\r.flow.v1.CodeR\aserving\x12\x16\n" +
 	"\x06proven\x18) \x01(\bR\x06proven\x12\x19\n" +
 	"\bgiven_up\x18* \x01(\bR\agivenUp\x12\x1f\n" +
-	"\bno_retry\x18, \x03(\tB\x04\x98\xb5\x18\x01R\anoRetry\x125\n" +
+	"\bno_retry\x18, \x03(\tB\x04\x98\xb5\x18\x01R\anoRetry\x12*\n" +
+	"\rafter_retries\x18\xbc\x05 \x01(\tB\x04\x98\xb5\x18\x01R\fafterRetries\x12!\n" +
+	"\bdeadline\x18\xbd\x05 \x01(\x03B\x04\x98\xb5\x18\x01R\bdeadline\x12 \n" +
+	"\bon_stall\x18\xbe\x05 \x01(\tB\x04\x98\xb5\x18\x01R\aonStall\x125\n" +
 	"\toverrides\x182 \x03(\v2\x11.flow.v1.OverrideB\x04\x98\xb5\x18\x01R\toverrides\x12!\n" +
 	"\tmin_slots\x18F \x01(\x05B\x04\x98\xb5\x18\x01R\bminSlots\x12!\n" +
 	"\x06weight\x18G \x01(\x05B\x04\x98\xb5\x18\x01H\x00R\x06weight\x88\x01\x01\x12\x1d\n" +
@@ -6582,7 +6630,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xe2\f\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xc3\r\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6608,7 +6656,9 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdeleting\x18\x13 \x01(\bR\bdeleting\x12'\n" +
 	"\fgate_timeout\x18\x14 \x01(\x03B\x04\x98\xb5\x18\x01R\vgateTimeout\x12\x1e\n" +
 	"\abinding\x18) \x01(\tB\x04\x98\xb5\x18\x01R\abinding\x12\x1f\n" +
-	"\bno_retry\x18* \x03(\tB\x04\x98\xb5\x18\x01R\anoRetry\x12\x1f\n" +
+	"\bno_retry\x18* \x03(\tB\x04\x98\xb5\x18\x01R\anoRetry\x12*\n" +
+	"\rafter_retries\x18\xbc\x05 \x01(\tB\x04\x98\xb5\x18\x01R\fafterRetries\x12&\n" +
+	"\bdeadline\x18\xbd\x05 \x01(\x03B\x04\x98\xb5\x18\x01H\x03R\bdeadline\x88\x01\x01\x12\x1f\n" +
 	"\bkeep_age\x183 \x01(\x03B\x04\x98\xb5\x18\x01R\akeepAge\x12#\n" +
 	"\n" +
 	"keep_calls\x184 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepCalls\x12\x1f\n" +
@@ -6641,7 +6691,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"\x8c\x02\n" +
+	"_timelimitB\v\n" +
+	"\t_deadline\"\x8c\x02\n" +
 	"\x04Plug\x12\x18\n" +
 	"\x04type\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x04type\x12\x1c\n" +
 	"\x06source\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06source\x12\x1c\n" +

@@ -3675,7 +3675,7 @@ type Stats struct {
 	Accepted      uint64                 `protobuf:"varint,8,opt,name=accepted,proto3" json:"accepted,omitempty"`                                  // calls since the partition was made; not of a socket
 	Delayed       int64                  `protobuf:"varint,9,opt,name=delayed,proto3" json:"delayed,omitempty"`                                    // of those that are queued
 	Suspended     int64                  `protobuf:"varint,10,opt,name=suspended,proto3" json:"suspended,omitempty"`                               // of those that are queued
-	Stalled       int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`                                   // of those that are suspended
+	Stalled       int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`                                   // of those that are queued
 	RetainedBytes int64                  `protobuf:"varint,220,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what a socket's calls count toward Retention.bytes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6007,8 +6007,10 @@ type SocketActivity struct {
 	FailedAttempts int64                  `protobuf:"varint,9,opt,name=failed_attempts,json=failedAttempts,proto3" json:"failed_attempts,omitempty"` // since the last success
 	BlockedWait    int64                  `protobuf:"varint,10,opt,name=blocked_wait,json=blockedWait,proto3" json:"blocked_wait,omitempty"`         // the longest time that a key has waited behind a retry, in microseconds
 	Stalled        int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`
-	LostCall       []byte                 `protobuf:"bytes,12,opt,name=lost_call,json=lostCall,proto3" json:"lost_call,omitempty"` // the unfinished call that has lost the most nodes, if that is at least two
-	Losses         uint32                 `protobuf:"varint,13,opt,name=losses,proto3" json:"losses,omitempty"`                    // of lost_call
+	LostCall       []byte                 `protobuf:"bytes,12,opt,name=lost_call,json=lostCall,proto3" json:"lost_call,omitempty"`              // the unfinished call that has lost the most nodes, if that is at least two
+	Losses         uint32                 `protobuf:"varint,13,opt,name=losses,proto3" json:"losses,omitempty"`                                 // of lost_call
+	SnoozingCall   []byte                 `protobuf:"bytes,700,opt,name=snoozing_call,json=snoozingCall,proto3" json:"snoozing_call,omitempty"` // the oldest unfinished call with more than ManySnoozes
+	Snoozes        uint32                 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                              // of snoozing_call
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6130,6 +6132,20 @@ func (x *SocketActivity) GetLostCall() []byte {
 func (x *SocketActivity) GetLosses() uint32 {
 	if x != nil {
 		return x.Losses
+	}
+	return 0
+}
+
+func (x *SocketActivity) GetSnoozingCall() []byte {
+	if x != nil {
+		return x.SnoozingCall
+	}
+	return nil
+}
+
+func (x *SocketActivity) GetSnoozes() uint32 {
+	if x != nil {
+		return x.Snoozes
 	}
 	return 0
 }
@@ -9283,7 +9299,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +
-	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\x89\x03\n" +
+	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xca\x03\n" +
 	"\x0eSocketActivity\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x03R\tcompleted\x12\x16\n" +
@@ -9300,7 +9316,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	" \x01(\x03R\vblockedWait\x12\x18\n" +
 	"\astalled\x18\v \x01(\x03R\astalled\x12\x1b\n" +
 	"\tlost_call\x18\f \x01(\fR\blostCall\x12\x16\n" +
-	"\x06losses\x18\r \x01(\rR\x06losses\"K\n" +
+	"\x06losses\x18\r \x01(\rR\x06losses\x12$\n" +
+	"\rsnoozing_call\x18\xbc\x05 \x01(\fR\fsnoozingCall\x12\x19\n" +
+	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\"K\n" +
 	"\fPrintedQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12'\n" +
 	"\x05after\x18\x02 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xbf\x01\n" +

@@ -16,7 +16,8 @@ func (p *StepPolicy) Equal(other *StepPolicy) bool {
 	if p == nil || other == nil {
 		return p == other
 	}
-	return sameOptional(p.Retries, other.Retries) && sameOptional(p.Retrydelay, other.Retrydelay) &&
+	return p.AfterRetries == other.AfterRetries && sameOptional(p.Deadline, other.Deadline) &&
+		sameOptional(p.Retries, other.Retries) && sameOptional(p.Retrydelay, other.Retrydelay) &&
 		sameOptional(p.Timelimit, other.Timelimit) && slices.Equal(p.NoRetry, other.NoRetry)
 }
 

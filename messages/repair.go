@@ -5,6 +5,7 @@ const (
 	WarningRetrying = "retrying"
 	WarningBlocked  = "blocked"
 	WarningStalled  = "stalled"
+	WarningSnoozing = "snoozing"
 	WarningPaused   = "paused"
 	WarningExpected = "expected"
 	WarningNodeLoss = "node_loss"

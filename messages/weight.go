@@ -43,6 +43,12 @@ func (c *Call) Weight() int {
 	}
 	n += len(c.MailboxKey) + len(c.Leader) + len(c.Asked) + len(c.Stalled) + len(c.After) + len(c.SameCommit) + len(c.GetStep().GetCommit())
 	n += len(c.NeededVersion) + len(c.TriedVersion) + len(c.RepairedAs)
+	if c.LastError != nil {
+		n += field + proto.Size(c.LastError)
+	}
+	if c.DeadlineAt != 0 || c.Stalls != 0 || c.Snoozes != 0 {
+		n += 48 + len(c.ResolveKey)
+	}
 	for _, node := range c.UnpreparedOn {
 		n += field + len(node)
 	}

@@ -49,7 +49,7 @@ var (
 		Backfill ChangeSchedule FireSchedules TransferSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
-		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode StoreCode PruneCode RetryNow RewindCall RepairCall
+		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode StoreCode PruneCode RetryNow Resolution RewindCall RepairCall
 		FanOut FireSchedule Found MoveSink NodeDown NodeLinks NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
 		ForwardIngested Ingest RemoveSource SetDiskHold

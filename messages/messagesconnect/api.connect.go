@@ -91,6 +91,8 @@ const (
 	TasksCancelCallsProcedure = "/flow.v1.Tasks/CancelCalls"
 	// TasksRetryCallsProcedure is the fully-qualified name of the Tasks's RetryCalls RPC.
 	TasksRetryCallsProcedure = "/flow.v1.Tasks/RetryCalls"
+	// TasksResolveCallProcedure is the fully-qualified name of the Tasks's ResolveCall RPC.
+	TasksResolveCallProcedure = "/flow.v1.Tasks/ResolveCall"
 	// TasksListDeadProcedure is the fully-qualified name of the Tasks's ListDead RPC.
 	TasksListDeadProcedure = "/flow.v1.Tasks/ListDead"
 	// TasksSummarizeDeadProcedure is the fully-qualified name of the Tasks's SummarizeDead RPC.
@@ -342,8 +344,11 @@ type TasksClient interface {
 	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
 	// Ends the retry delay of calls, and of the steps of durable calls. It adds no attempt, rate limits
-	// still apply, and calls that do not wait for a retry are not affected.
+	// still apply, and calls that do not wait for a retry are not affected. With `stalled`, it
+	// restores the retries of stalled calls instead.
 	RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error)
+	// Fails or finishes a stalled call without running its code. Requires feature level 14.
+	ResolveCall(context.Context, *connect.Request[messages.ResolveCallRequest]) (*connect.Response[messages.CallInfo], error)
 	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
 	// Counts dead letters by socket and reason.
@@ -489,6 +494,12 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			connect.WithSchema(tasksMethods.ByName("RetryCalls")),
 			connect.WithClientOptions(opts...),
 		),
+		resolveCall: connect.NewClient[messages.ResolveCallRequest, messages.CallInfo](
+			httpClient,
+			baseURL+TasksResolveCallProcedure,
+			connect.WithSchema(tasksMethods.ByName("ResolveCall")),
+			connect.WithClientOptions(opts...),
+		),
 		listDead: connect.NewClient[messages.ListDeadRequest, messages.ListDeadResponse](
 			httpClient,
 			baseURL+TasksListDeadProcedure,
@@ -600,6 +611,7 @@ type tasksClient struct {
 	cancelCall    *connect.Client[messages.CancelCallRequest, messages.CallInfo]
 	cancelCalls   *connect.Client[messages.CancelCallsRequest, messages.CancelCallsResponse]
 	retryCalls    *connect.Client[messages.RetryCallsRequest, messages.RetryCallsResponse]
+	resolveCall   *connect.Client[messages.ResolveCallRequest, messages.CallInfo]
 	listDead      *connect.Client[messages.ListDeadRequest, messages.ListDeadResponse]
 	summarizeDead *connect.Client[messages.SummarizeDeadRequest, messages.DeadSummary]
 	getDead       *connect.Client[messages.GetDeadRequest, messages.DeadInfo]
@@ -695,6 +707,11 @@ func (c *tasksClient) CancelCalls(ctx context.Context, req *connect.Request[mess
 // RetryCalls calls flow.v1.Tasks.RetryCalls.
 func (c *tasksClient) RetryCalls(ctx context.Context, req *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error) {
 	return c.retryCalls.CallUnary(ctx, req)
+}
+
+// ResolveCall calls flow.v1.Tasks.ResolveCall.
+func (c *tasksClient) ResolveCall(ctx context.Context, req *connect.Request[messages.ResolveCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	return c.resolveCall.CallUnary(ctx, req)
 }
 
 // ListDead calls flow.v1.Tasks.ListDead.
@@ -814,8 +831,11 @@ type TasksHandler interface {
 	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
 	// Ends the retry delay of calls, and of the steps of durable calls. It adds no attempt, rate limits
-	// still apply, and calls that do not wait for a retry are not affected.
+	// still apply, and calls that do not wait for a retry are not affected. With `stalled`, it
+	// restores the retries of stalled calls instead.
 	RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error)
+	// Fails or finishes a stalled call without running its code. Requires feature level 14.
+	ResolveCall(context.Context, *connect.Request[messages.ResolveCallRequest]) (*connect.Response[messages.CallInfo], error)
 	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
 	// Counts dead letters by socket and reason.
@@ -957,6 +977,12 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		connect.WithSchema(tasksMethods.ByName("RetryCalls")),
 		connect.WithHandlerOptions(opts...),
 	)
+	tasksResolveCallHandler := connect.NewUnaryHandler(
+		TasksResolveCallProcedure,
+		svc.ResolveCall,
+		connect.WithSchema(tasksMethods.ByName("ResolveCall")),
+		connect.WithHandlerOptions(opts...),
+	)
 	tasksListDeadHandler := connect.NewUnaryHandler(
 		TasksListDeadProcedure,
 		svc.ListDead,
@@ -1081,6 +1107,8 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksCancelCallsHandler.ServeHTTP(w, r)
 		case TasksRetryCallsProcedure:
 			tasksRetryCallsHandler.ServeHTTP(w, r)
+		case TasksResolveCallProcedure:
+			tasksResolveCallHandler.ServeHTTP(w, r)
 		case TasksListDeadProcedure:
 			tasksListDeadHandler.ServeHTTP(w, r)
 		case TasksSummarizeDeadProcedure:
@@ -1182,6 +1210,10 @@ func (UnimplementedTasksHandler) CancelCalls(context.Context, *connect.Request[m
 
 func (UnimplementedTasksHandler) RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.RetryCalls is not implemented"))
+}
+
+func (UnimplementedTasksHandler) ResolveCall(context.Context, *connect.Request[messages.ResolveCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.ResolveCall is not implemented"))
 }
 
 func (UnimplementedTasksHandler) ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error) {

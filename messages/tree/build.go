@@ -193,6 +193,16 @@ func TimeLimit(d time.Duration) Option {
 	return policy(func(p *messages.StepPolicy) { p.Timelimit = proto.Int64(d.Milliseconds()) })
 }
 
+// AfterRetries overrides what happens to a step that has no retry left, either "fail" or "stall".
+func AfterRetries(action string) Option {
+	return policy(func(p *messages.StepPolicy) { p.AfterRetries = action })
+}
+
+// Deadline overrides the socket's time limit for a step's whole call, including its retries.
+func Deadline(d time.Duration) Option {
+	return policy(func(p *messages.StepPolicy) { p.Deadline = proto.Int64(d.Milliseconds()) })
+}
+
 func policy(change func(*messages.StepPolicy)) Option {
 	return func(p *Part) {
 		own := new(messages.StepPolicy)

@@ -108,6 +108,10 @@ func PolicyProblem(p *messages.StepPolicy) string {
 		return fmt.Sprintf("retries is too large: %d (limit %d)", p.GetRetries(), messages.MaxRetries)
 	case delay < 0 || delay > messages.MaxRetryDelay:
 		return fmt.Sprintf("invalid retry_delay %s: must be between 0 and %s", TimeText(delay), TimeText(messages.MaxRetryDelay))
+	case p.GetAfterRetries() != "" && p.AfterRetries != messages.AfterRetriesFail && p.AfterRetries != messages.AfterRetriesStall:
+		return fmt.Sprintf("invalid after_retries %.40q: must be fail or stall", p.AfterRetries)
+	case p.GetDeadline() < 0 || p.GetDeadline() > messages.MaxCallDelay.Milliseconds():
+		return fmt.Sprintf("invalid deadline %s: must be between 0 and ten years", TimeText(duration(p.GetDeadline())))
 	case len(p.GetNoRetry()) > messages.MaxNoRetry:
 		return fmt.Sprintf("no_retry has too many error types: %d (limit %d)", len(p.GetNoRetry()), messages.MaxNoRetry)
 	}

@@ -32,6 +32,8 @@ type form struct {
 	retryDelay  *length
 	timelimit   *length
 	noRetry     []string
+	exhausted   string // after_retries
+	deadline    *length
 	timeout     length
 	sleep       length
 	event       string
@@ -78,6 +80,10 @@ func (f *form) plain(name string) any {
 		return &f.timelimit
 	case "no_retry":
 		return &f.noRetry
+	case "after_retries":
+		return &f.exhausted
+	case "deadline":
+		return &f.deadline
 	case "timeout":
 		return &f.timeout
 	case "sleep":
@@ -112,14 +118,14 @@ func (f *form) plain(name string) any {
 
 var (
 	common   = []string{"name", "timeout", "or_else", "on_error", "data"}
-	ofStep   = []string{"args", "named", "with", "input", "only", "spread", "priority", "retries", "retry_delay", "timelimit", "no_retry"}
+	ofStep   = []string{"args", "named", "with", "input", "only", "spread", "priority", "retries", "retry_delay", "timelimit", "no_retry", "after_retries", "deadline"}
 	ofList   = []string{"concurrency", "errors"}
 	allKinds = []string{"run", "pipeline", "parallel", "funnel", "map", "segment", "sleep", "event", "switch", "value", "filter", "template"}
 
 	// takes lists the fields that each kind of part allows.
 	takes = map[string][]string{
 		"run": ofStep, "pipeline": nil, "sleep": nil, "event": {"gives", "title", "form"}, "switch": {"else"}, "parallel": ofList, "funnel": append([]string{"target"}, ofList...),
-		"map": append([]string{"over"}, ofList...), "segment": append([]string{"tuples", "size", "args", "named", "priority", "retries", "retry_delay", "timelimit", "no_retry"}, ofList...),
+		"map": append([]string{"over"}, ofList...), "segment": append([]string{"tuples", "size", "args", "named", "priority", "retries", "retry_delay", "timelimit", "no_retry", "after_retries", "deadline"}, ofList...),
 	}
 )
 
@@ -197,10 +203,11 @@ func (f *form) step(p *Part, socket string) {
 
 // policy returns a step's overrides of its socket's settings, or nil.
 func (f *form) policy() *messages.StepPolicy {
-	if f.retries == nil && f.retryDelay == nil && f.timelimit == nil && len(f.noRetry) == 0 {
+	if f.retries == nil && f.retryDelay == nil && f.timelimit == nil && len(f.noRetry) == 0 && f.exhausted == "" && f.deadline == nil {
 		return nil
 	}
-	return &messages.StepPolicy{Retries: f.retries, Retrydelay: millis(f.retryDelay), Timelimit: millis(f.timelimit), NoRetry: f.noRetry}
+	return &messages.StepPolicy{Retries: f.retries, Retrydelay: millis(f.retryDelay), Timelimit: millis(f.timelimit), NoRetry: f.noRetry,
+		AfterRetries: f.exhausted, Deadline: millis(f.deadline)}
 }
 
 func millis(l *length) *int64 {
@@ -280,7 +287,7 @@ func unknown(name string) string {
 // want describes the valid values of a field.
 func want(name string) string {
 	switch name {
-	case "run", "name", "errors", "segment", "event", "gives", "title":
+	case "run", "name", "errors", "segment", "event", "gives", "title", "after_retries":
 		return "a string"
 	case "args", "tuples", "no_retry":
 		return "a list"

@@ -56,7 +56,7 @@ func durationProblem(name string, d time.Duration) string {
 // isTime reports whether a field of a document is a duration.
 func isTime(name string) bool {
 	switch name {
-	case "sleep", "timeout", "retry_delay", "timelimit", "time_limit":
+	case "sleep", "timeout", "retry_delay", "timelimit", "time_limit", "deadline":
 		return true
 	}
 	return false

@@ -158,6 +158,11 @@ func (w *writer) policy(p *messages.StepPolicy) {
 		w.key("no_retry")
 		w.value(p.NoRetry)
 	}
+	if p.GetAfterRetries() != "" {
+		w.key("after_retries")
+		w.value(p.AfterRetries)
+	}
+	w.millis("deadline", p != nil && p.Deadline != nil, p.GetDeadline())
 }
 
 func (w *writer) millis(name string, given bool, ms int64) {

@@ -14,7 +14,7 @@ import (
 var goParameters = map[string]string{"NUMBER": "n int", "DURATION": "d time.Duration", "INTERVAL": "d time.Duration", "LIST": "types ...ErrorType", "BOOLEAN": "on bool"}
 
 // policySettings can also be set for one call or step.
-var policySettings = []string{"retries", "retry_delay", "no_retry", "time_limit"}
+var policySettings = []string{"retries", "retry_delay", "no_retry", "time_limit", "after_retries", "deadline"}
 
 // aboutFlags matches the parts of a help text that describe how to type a value.
 var aboutFlags = regexp.MustCompile(`, in seconds or with a unit(, such as \w+)?|comma-separated |, such as ValueError,timeout`)

@@ -12,6 +12,7 @@ const (
 // modelledLocally must list every setting of a decorator.
 var modelledLocally = map[string]localSupport{
 	"per": always, "run_ahead": always, "description": always,
+	"after_retries": always, "deadline": always,
 
 	"retries": inCrashTests, "retry_delay": inCrashTests, "no_retry": inCrashTests, "time_limit": inCrashTests,
 	"ordered": inCrashTests, "key_concurrency": inCrashTests,

@@ -132,6 +132,12 @@ func retryCalls(m *messages.RetryCallsRequest) []Need {
 	return redrive(&messages.RedriveDeadRequest{Ids: m.Ids, Owner: m.Owner})
 }
 
+// resolveCall requires the permission to edit code, because the caller decides what the function
+// returns. Owning the call is not enough.
+func resolveCall(m *messages.ResolveCallRequest) []Need {
+	return append(owner(m.Owner), Need{Any: []Right{EditProcessorCode}, Call: m.Id, OnProcessor: true}, Need{Any: []Right{CancelTask}, Call: m.Id})
+}
+
 // evaluate requires the permission to read the run whose values an expression uses.
 func evaluate(m *messages.EvaluateRequest) []Need {
 	if m.Id == "" {

@@ -170,6 +170,7 @@ var methods = map[string]Rule{
 	tasks + "CancelCall":  call[*messages.CancelCallRequest](CancelTask),
 	tasks + "CancelCalls": requires(func(m *messages.CancelCallsRequest) []Need { return ofCalls(m.Ids, CancelTask) }),
 	tasks + "RetryCalls":  requires(retryCalls),
+	tasks + "ResolveCall": requires(resolveCall),
 	tasks + "PatchDead":   requires(patch),
 	tasks + "DropDead":    requires(func(m *messages.DropDeadRequest) []Need { return ofCalls(m.Ids, CancelTask) }),
 	tasks + "EditDead":    requires(func(m *messages.EditDeadRequest) []Need { return retryDead(m.Id) }),

@@ -27,6 +27,16 @@ func NoRetry(types ...ErrorType) Option {
 	return Option{"NoRetry", "no_retry", types, onTask | onMethod | onCall | onStep}
 }
 
+// AfterRetries sets after_retries: what happens to a call or step that has no retry left: "fail"
+// ends it, and "stall" keeps it queued until it is retried or its code changes; overrides the
+// processor's setting.
+//
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod], calls and
+// steps.
+func AfterRetries(value string) Option {
+	return Option{"AfterRetries", "after_retries", value, onTask | onDurable | onMethod | onDurableMethod | onCall | onStep}
+}
+
 // Ordered sets ordered: run calls one at a time, in order.
 //
 // It applies to [HandleTask], [HandleDurable].
@@ -41,6 +51,15 @@ func Ordered() Option {
 // steps.
 func TimeLimit(d time.Duration) Option {
 	return Option{"TimeLimit", "time_limit", d, onTask | onDurable | onMethod | onDurableMethod | onCall | onStep}
+}
+
+// Deadline sets deadline: time limit for a whole call, including its waits and retries; overrides
+// the processor's setting; 0 means no limit.
+//
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod], calls and
+// steps.
+func Deadline(d time.Duration) Option {
+	return Option{"Deadline", "deadline", d, onTask | onDurable | onMethod | onDurableMethod | onCall | onStep}
 }
 
 // RateLimit sets rate_limit: maximum call rate, such as 10/s, 100/m or 1000/h; 0 means no limit.

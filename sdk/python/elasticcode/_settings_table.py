@@ -14,9 +14,11 @@ if TYPE_CHECKING:
         retry_delay: float | str | timedelta | None
         retrydelay: float | str | timedelta | None
         no_retry: Sequence[str | type[BaseException]]
+        after_retries: str | None
         ordered: bool | None
         time_limit: float | str | timedelta | None
         timelimit: float | str | timedelta | None
+        deadline: float | str | timedelta | None
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
@@ -38,9 +40,11 @@ if TYPE_CHECKING:
         description: str | None
 
     class DurableSettings(TypedDict, total=False):
+        after_retries: str | None
         ordered: bool | None
         time_limit: float | str | timedelta | None
         timelimit: float | str | timedelta | None
+        deadline: float | str | timedelta | None
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
@@ -66,8 +70,10 @@ if TYPE_CHECKING:
         retry_delay: float | str | timedelta | None
         retrydelay: float | str | timedelta | None
         no_retry: Sequence[str | type[BaseException]]
+        after_retries: str | None
         time_limit: float | str | timedelta | None
         timelimit: float | str | timedelta | None
+        deadline: float | str | timedelta | None
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
@@ -83,9 +89,11 @@ TASK = {
     "retry_delay": "retry_delay",
     "retrydelay": "retry_delay",
     "no_retry": "no_retry",
+    "after_retries": "after_retries",
     "ordered": "ordered",
     "time_limit": "time_limit",
     "timelimit": "time_limit",
+    "deadline": "deadline",
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
@@ -107,9 +115,11 @@ TASK = {
     "description": "description",
 }
 DURABLE = {
+    "after_retries": "after_retries",
     "ordered": "ordered",
     "time_limit": "time_limit",
     "timelimit": "time_limit",
+    "deadline": "deadline",
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
@@ -135,8 +145,10 @@ ACTOR = {
     "retry_delay": "retry_delay",
     "retrydelay": "retry_delay",
     "no_retry": "no_retry",
+    "after_retries": "after_retries",
     "time_limit": "time_limit",
     "timelimit": "time_limit",
+    "deadline": "deadline",
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
@@ -151,8 +163,10 @@ FORMS = {
     "retries": "NUMBER",
     "retry_delay": "DURATION",
     "no_retry": "LIST",
+    "after_retries": "CHOICE",
     "ordered": "SWITCH",
     "time_limit": "DURATION",
+    "deadline": "DURATION",
     "rate_limit": "RATE",
     "run_ahead": "SWITCH",
     "alone": "SWITCH",
@@ -178,8 +192,10 @@ LOCAL = {
     "retries": "in crash tests",
     "retry_delay": "in crash tests",
     "no_retry": "in crash tests",
+    "after_retries": "always",
     "ordered": "in crash tests",
     "time_limit": "in crash tests",
+    "deadline": "always",
     "rate_limit": "never",
     "run_ahead": "always",
     "alone": "never",

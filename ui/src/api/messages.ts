@@ -18,6 +18,7 @@ export interface Methods {
   "Tasks/CancelCall": { request: CancelCallRequest; response: CallInfo };
   "Tasks/CancelCalls": { request: CancelCallsRequest; response: CancelCallsResponse };
   "Tasks/RetryCalls": { request: RetryCallsRequest; response: RetryCallsResponse };
+  "Tasks/ResolveCall": { request: ResolveCallRequest; response: CallInfo };
   "Tasks/ListDead": { request: ListDeadRequest; response: ListDeadResponse };
   "Tasks/SummarizeDead": { request: SummarizeDeadRequest; response: DeadSummary };
   "Tasks/GetDead": { request: GetDeadRequest; response: DeadInfo };
@@ -140,12 +141,16 @@ export interface RunRequest {
   notBefore?: string;
   tags?: string[];
   policy?: StepPolicy;
+  runTags?: string[];
+  protectedTags?: string[];
 }
 
 export interface StepPolicy {
   retries?: number;
   retrydelay?: string;
   timelimit?: string;
+  afterRetries?: string;
+  deadline?: string;
   noRetry?: string[];
 }
 
@@ -204,6 +209,9 @@ export interface CallInfo {
   items?: string;
   stepName?: string;
   stalled?: string;
+  lastError?: Failure;
+  snoozes?: number;
+  deadlineAt?: string;
   paused?: boolean;
   cause?: string;
   tags?: string[];
@@ -212,6 +220,8 @@ export interface CallInfo {
   artifacts?: string;
   policy?: StepPolicy;
   repairedAs?: string;
+  runTags?: string[];
+  setTags?: string[];
 }
 
 export interface Failure {
@@ -299,6 +309,8 @@ export interface SubmitBatchRequest {
   tags?: string[];
   policy?: StepPolicy;
   named?: string[];
+  runTags?: string[];
+  protectedTags?: string[];
 }
 
 export interface SubmitBatchResponse {
@@ -385,6 +397,8 @@ export interface PublishRequest {
   owner?: string;
   waitFull?: boolean;
   timeout?: string;
+  runTags?: string[];
+  protectedTags?: string[];
 }
 
 export interface PublishResponse {
@@ -463,6 +477,7 @@ export interface ListCallsRequest {
   approvals?: boolean;
   noSteps?: boolean;
   roots?: boolean;
+  skipProtected?: boolean;
 }
 
 export interface Sight {
@@ -499,6 +514,7 @@ export interface FindCallsRequest {
   tags?: string[];
   noSteps?: boolean;
   mailboxKey?: string;
+  skipProtected?: boolean;
 }
 
 export interface OutboxRow {
@@ -552,6 +568,7 @@ export interface CancelledCall {
 export interface RetryCallsRequest {
   ids?: string[];
   owner?: string;
+  stalled?: boolean;
 }
 
 export interface RetryCallsResponse {
@@ -562,6 +579,14 @@ export interface RetriedCall {
   id?: string;
   retried?: boolean;
   error?: ErrorInfo;
+}
+
+export interface ResolveCallRequest {
+  id?: string;
+  result?: string;
+  fail?: boolean;
+  key?: string;
+  owner?: string;
 }
 
 export interface ListDeadRequest {
@@ -947,6 +972,9 @@ export interface Processor {
   proven?: boolean;
   givenUp?: boolean;
   noRetry?: string[];
+  afterRetries?: string;
+  deadline?: string;
+  onStall?: string;
   overrides?: Override[];
   minSlots?: number;
   weight?: number;
@@ -1048,6 +1076,8 @@ export interface Socket {
   gateTimeout?: string;
   binding?: string;
   noRetry?: string[];
+  afterRetries?: string;
+  deadline?: string;
   keepAge?: string;
   keepCalls?: string;
   deadAge?: string;
@@ -1460,9 +1490,15 @@ export interface Arrival {
   arguments?: Arguments;
   routingKey?: string;
   trace?: string;
+  runTags?: RunTags;
 }
 
 export type ArrivalState = "ARRIVAL_WAITING" | "ARRIVAL_CONSUMED" | "ARRIVAL_DEAD" | "ARRIVAL_CANCELLED";
+
+export interface RunTags {
+  pairs?: string[];
+  protected?: number;
+}
 
 export interface CanaryCounts {
   id?: string;
@@ -2171,6 +2207,7 @@ export interface Request {
   partition?: number;
   rejected?: Failure;
   call?: string;
+  runTags?: string[];
 }
 
 export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
@@ -2786,6 +2823,8 @@ export interface Recording {
   version?: number;
   runtime?: string;
   recordsPatches?: boolean;
+  tags?: string[];
+  runTags?: string[];
 }
 
 export interface GetRecordedProcessorRequest {
