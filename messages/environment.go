@@ -1,5 +1,7 @@
 package messages
 
+import "context"
+
 // Environment is a processor's code made ready to run on a node.
 type Environment struct {
 	Processor   string   // id
@@ -60,6 +62,25 @@ type Environment struct {
 	Container *Container // nil: its workers are processes of the node's system
 
 	Debug *DebugSession // nil unless `flowcli dev --debug` is running for this code
+	Save  *Save         `json:"-"` // nil unless `flowcli dev` has run this commit in place
+}
+
+// A Save is a commit that `flowcli dev` has run in the developer's own environment. Its workers load
+// either the working files or the commit. That choice can change after the environment is prepared.
+type Save struct {
+	// These fields are empty if workers load the commit.
+	Checkout string // replaces Environment.Dir as the working directory of functions
+	Root     string // the root of the developer's repository
+	Sources  string // the folder in which workers keep a copy of each file that they load
+	Bytecode string // the folder in which Python workers cache the bytecode of those files
+	StandIn  string // the later save whose files replace the commit, if there is one
+
+	// Current returns the environment for a worker that starts now. It may build the commit.
+	Current func(context.Context) (Environment, error)
+	// Latest returns the last result of Current, or else the prepared environment.
+	Latest func() Environment
+	// Failed receives the output of a worker that could not load the commit. It can be nil.
+	Failed func(output string)
 }
 
 // A DebugSession is a running `flowcli dev --debug` on the node's machine.
