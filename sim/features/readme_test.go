@@ -31,6 +31,7 @@ func TestReadmeAndThenTutorialWorkAsShown(t *testing.T) {
 	shell.check("kill $! && wait $!", "")
 	shell.check("mktemp() { command mktemp -p ~ \"$@\"; }", "") // the test removes only that directory
 	shell.followText(cluster)
+	shell.check("jobs", "") // frees the ended jobs' numbers, as a prompt does; the tutorial kills %1
 	shell.api = ""
 	shell.followPage("docs/start.md")
 	shell.followPage("docs/rolling-deploy.md")
