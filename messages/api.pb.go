@@ -6514,7 +6514,10 @@ type SendItem struct {
 	Run   *RunRequest            `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
 	Batch *SubmitBatchRequest    `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
 	// The ID of the call whose function submits this item. Defaults to the `Flow-Parent` header.
-	Parent        string `protobuf:"bytes,3,opt,name=parent,proto3" json:"parent,omitempty"`
+	Parent string `protobuf:"bytes,3,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Whether the parent waits for this call, so that deadlocks are detected as in Run. Batches and
+	// workflows ignore it.
+	Blocking      bool `protobuf:"varint,4,opt,name=blocking,proto3" json:"blocking,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6568,6 +6571,13 @@ func (x *SendItem) GetParent() string {
 		return x.Parent
 	}
 	return ""
+}
+
+func (x *SendItem) GetBlocking() bool {
+	if x != nil {
+		return x.Blocking
+	}
+	return false
 }
 
 type SendResponse struct {
@@ -21333,11 +21343,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vSendRequest\x12'\n" +
 	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.SendItemR\x05items\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x18\n" +
-	"\adetails\x18\x03 \x01(\bR\adetails\"|\n" +
+	"\adetails\x18\x03 \x01(\bR\adetails\"\x98\x01\n" +
 	"\bSendItem\x12%\n" +
 	"\x03run\x18\x01 \x01(\v2\x13.flow.v1.RunRequestR\x03run\x121\n" +
 	"\x05batch\x18\x02 \x01(\v2\x1b.flow.v1.SubmitBatchRequestR\x05batch\x12\x16\n" +
-	"\x06parent\x18\x03 \x01(\tR\x06parent\"=\n" +
+	"\x06parent\x18\x03 \x01(\tR\x06parent\x12\x1a\n" +
+	"\bblocking\x18\x04 \x01(\bR\bblocking\"=\n" +
 	"\fSendResponse\x12-\n" +
 	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"\xc3\x01\n" +
 	"\n" +

@@ -140,7 +140,7 @@ func (l *laneSender) check(ctx context.Context, item *messages.SendItem) (*tasks
 			return nil, err
 		}
 		run.WaitFull = false
-		return l.tasks.PrepareRun(ctx, l.headerOf(item), run)
+		return l.tasks.PrepareRun(ctx, l.headerOf(item), run, item.Blocking)
 	default:
 		if err := l.guard.Allow(ctx, messagesconnect.TasksSubmitBatchProcedure, batch); err != nil {
 			return nil, err

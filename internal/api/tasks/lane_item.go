@@ -22,14 +22,17 @@ type Item struct {
 	submit func(context.Context) Outcome
 }
 
-// PrepareRun checks a call or a workflow as Submit does.
-func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *messages.RunRequest) (*Item, error) {
+// PrepareRun checks a call or a workflow as Submit does. blocking is set if a call's parent waits for it.
+func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *messages.RunRequest, blocking bool) (*Item, error) {
 	if m.Workflow != "" {
 		return t.prepareWorkflow(ctx, header, m)
 	}
 	build, err := t.callBuilder(ctx, header, m)
 	if err != nil {
 		return nil, err
+	}
+	if blocking {
+		build = t.asBlocking(build)
 	}
 	to, s, build, err := buildAhead(ctx, t.sockets, opSubmit, m.Socket, build)
 	if err != nil {
@@ -44,6 +47,17 @@ func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *message
 		return item, nil
 	}
 	return item, t.pack(item, s.enqueue)
+}
+
+// asBlocking marks the calls of a builder as Run does.
+func (t *Service) asBlocking(build builder[*sending]) builder[*sending] {
+	return func(to *target.Socket) (*sending, error) {
+		s, err := build(to)
+		if err == nil {
+			s.enqueue.Blocking = t.blocks(s.enqueue)
+		}
+		return s, err
+	}
 }
 
 // PrepareBatch checks a batch as SubmitBatch does.

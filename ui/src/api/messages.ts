@@ -331,6 +331,7 @@ export interface SendItem {
   run?: RunRequest;
   batch?: SubmitBatchRequest;
   parent?: string;
+  blocking?: boolean;
 }
 
 export interface SendResponse {
