@@ -2957,6 +2957,659 @@ func (x *SocketWarning) GetCall() string {
 	return ""
 }
 
+type ListLimitsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// If set, returns only this limit, and a page of its keys that are not idle.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// If set, returns only this key. It needs `name`.
+	Key *string `protobuf:"bytes,3,opt,name=key,proto3,oneof" json:"key,omitempty"`
+	// The maximum number of keys. The default is 100.
+	Rows int32 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `next_page_token` of the previous page.
+	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLimitsRequest) Reset() {
+	*x = ListLimitsRequest{}
+	mi := &file_messages_api_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLimitsRequest) ProtoMessage() {}
+
+func (x *ListLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLimitsRequest.ProtoReflect.Descriptor instead.
+func (*ListLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *ListLimitsRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ListLimitsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListLimitsRequest) GetKey() string {
+	if x != nil && x.Key != nil {
+		return *x.Key
+	}
+	return ""
+}
+
+func (x *ListLimitsRequest) GetRows() int32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ListLimitsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListLimitsResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Limits []*SharedLimit         `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
+	Keys   []*LimitKey            `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLimitsResponse) Reset() {
+	*x = ListLimitsResponse{}
+	mi := &file_messages_api_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLimitsResponse) ProtoMessage() {}
+
+func (x *ListLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLimitsResponse.ProtoReflect.Descriptor instead.
+func (*ListLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ListLimitsResponse) GetLimits() []*SharedLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *ListLimitsResponse) GetKeys() []*LimitKey {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *ListLimitsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// A shared limit and its current use.
+type SharedLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name.
+	Processor     string         `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Name          string         `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Declared      *DeclaredLimit `protobuf:"bytes,3,opt,name=declared,proto3" json:"declared,omitempty"`
+	Usage         *LimitUsage    `protobuf:"bytes,4,opt,name=usage,proto3" json:"usage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SharedLimit) Reset() {
+	*x = SharedLimit{}
+	mi := &file_messages_api_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedLimit) ProtoMessage() {}
+
+func (x *SharedLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedLimit.ProtoReflect.Descriptor instead.
+func (*SharedLimit) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *SharedLimit) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *SharedLimit) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SharedLimit) GetDeclared() *DeclaredLimit {
+	if x != nil {
+		return x.Declared
+	}
+	return nil
+}
+
+func (x *SharedLimit) GetUsage() *LimitUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+// One key of a shared limit.
+type LimitKey struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the calls that have no key.
+	Key           string      `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Usage         *LimitUsage `protobuf:"bytes,2,opt,name=usage,proto3" json:"usage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitKey) Reset() {
+	*x = LimitKey{}
+	mi := &file_messages_api_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitKey) ProtoMessage() {}
+
+func (x *LimitKey) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitKey.ProtoReflect.Descriptor instead.
+func (*LimitKey) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *LimitKey) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *LimitKey) GetUsage() *LimitUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+// The current use of a shared limit, or of one of its keys.
+type LimitUsage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of attempts that have a place.
+	Running int64 `protobuf:"varint,1,opt,name=running,proto3" json:"running,omitempty"`
+	// The number of calls that wait for a place, including later calls of their mailbox keys.
+	Waiting int64 `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// The concurrency that applies. If 0, there is no limit.
+	Concurrency int32 `protobuf:"varint,3,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// The rate limit that applies. If empty, there is no limit.
+	Rate string `protobuf:"bytes,4,opt,name=rate,proto3" json:"rate,omitempty"`
+	// Whether a user has overridden the concurrency or the rate.
+	Overridden bool `protobuf:"varint,5,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	// Whether a user has paused the limit or key.
+	Paused bool `protobuf:"varint,6,opt,name=paused,proto3" json:"paused,omitempty"`
+	// When the pause that a snooze requested ends, in Unix microseconds, or 0 if there is none.
+	PausedUntil int64 `protobuf:"varint,7,opt,name=paused_until,json=pausedUntil,proto3" json:"paused_until,omitempty"`
+	// Why no attempt can start now: `paused`, `concurrency` or `rate`. Empty if one can.
+	Cause string `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`
+	// When that cause will end, in Unix microseconds, if known.
+	Until int64 `protobuf:"varint,9,opt,name=until,proto3" json:"until,omitempty"`
+	// The IDs of up to 64 of the calls that `running` counts.
+	Holders []string `protobuf:"bytes,10,rep,name=holders,proto3" json:"holders,omitempty"`
+	// The use by each function, sorted by socket. Steps count toward their durable function.
+	Functions     []*LimitFunction `protobuf:"bytes,11,rep,name=functions,proto3" json:"functions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitUsage) Reset() {
+	*x = LimitUsage{}
+	mi := &file_messages_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitUsage) ProtoMessage() {}
+
+func (x *LimitUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
+func (*LimitUsage) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *LimitUsage) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *LimitUsage) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *LimitUsage) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *LimitUsage) GetRate() string {
+	if x != nil {
+		return x.Rate
+	}
+	return ""
+}
+
+func (x *LimitUsage) GetOverridden() bool {
+	if x != nil {
+		return x.Overridden
+	}
+	return false
+}
+
+func (x *LimitUsage) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *LimitUsage) GetPausedUntil() int64 {
+	if x != nil {
+		return x.PausedUntil
+	}
+	return 0
+}
+
+func (x *LimitUsage) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *LimitUsage) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *LimitUsage) GetHolders() []string {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+func (x *LimitUsage) GetFunctions() []*LimitFunction {
+	if x != nil {
+		return x.Functions
+	}
+	return nil
+}
+
+// One function's use of a shared limit.
+type LimitFunction struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket        string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	Running       int64  `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
+	Waiting       int64  `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitFunction) Reset() {
+	*x = LimitFunction{}
+	mi := &file_messages_api_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitFunction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitFunction) ProtoMessage() {}
+
+func (x *LimitFunction) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitFunction.ProtoReflect.Descriptor instead.
+func (*LimitFunction) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *LimitFunction) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *LimitFunction) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *LimitFunction) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+type UpdateLimitRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The limit's name.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// If set, changes only this key.
+	Key *string `protobuf:"bytes,3,opt,name=key,proto3,oneof" json:"key,omitempty"`
+	// If true, first removes the overrides and a user's pause.
+	Clear bool `protobuf:"varint,4,opt,name=clear,proto3" json:"clear,omitempty"`
+	// The concurrency. If 0, there is no limit.
+	Concurrency *int32 `protobuf:"varint,5,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
+	// The rate limit. If empty, there is no limit.
+	Rate *string `protobuf:"bytes,6,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
+	// If false, also ends the pause that a snooze requested.
+	Paused        *bool `protobuf:"varint,7,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateLimitRequest) Reset() {
+	*x = UpdateLimitRequest{}
+	mi := &file_messages_api_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateLimitRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateLimitRequest) ProtoMessage() {}
+
+func (x *UpdateLimitRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateLimitRequest.ProtoReflect.Descriptor instead.
+func (*UpdateLimitRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *UpdateLimitRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *UpdateLimitRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateLimitRequest) GetKey() string {
+	if x != nil && x.Key != nil {
+		return *x.Key
+	}
+	return ""
+}
+
+func (x *UpdateLimitRequest) GetClear() bool {
+	if x != nil {
+		return x.Clear
+	}
+	return false
+}
+
+func (x *UpdateLimitRequest) GetConcurrency() int32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
+	}
+	return 0
+}
+
+func (x *UpdateLimitRequest) GetRate() string {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return ""
+}
+
+func (x *UpdateLimitRequest) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+type PruneLimitsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneLimitsRequest) Reset() {
+	*x = PruneLimitsRequest{}
+	mi := &file_messages_api_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneLimitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneLimitsRequest) ProtoMessage() {}
+
+func (x *PruneLimitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneLimitsRequest.ProtoReflect.Descriptor instead.
+func (*PruneLimitsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *PruneLimitsRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+type PruneLimitsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the limits that were dropped.
+	Limits        []string `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneLimitsResponse) Reset() {
+	*x = PruneLimitsResponse{}
+	mi := &file_messages_api_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneLimitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneLimitsResponse) ProtoMessage() {}
+
+func (x *PruneLimitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneLimitsResponse.ProtoReflect.Descriptor instead.
+func (*PruneLimitsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *PruneLimitsResponse) GetLimits() []string {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
 type ListMailboxesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name or ID. For an actor class, use the socket of any method, because all methods
@@ -2974,7 +3627,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3639,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2999,7 +3652,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -3041,7 +3694,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3706,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3719,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -3118,7 +3771,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3783,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3796,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -3255,7 +3908,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3920,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3933,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -3346,7 +3999,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +4011,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +4024,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -3425,7 +4078,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3437,7 +4090,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3450,7 +4103,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -3501,7 +4154,7 @@ type IndexInfo struct {
 
 func (x *IndexInfo) Reset() {
 	*x = IndexInfo{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +4166,7 @@ func (x *IndexInfo) String() string {
 func (*IndexInfo) ProtoMessage() {}
 
 func (x *IndexInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +4179,7 @@ func (x *IndexInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexInfo.ProtoReflect.Descriptor instead.
 func (*IndexInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *IndexInfo) GetAttribute() string {
@@ -3592,7 +4245,7 @@ type ActorFilter struct {
 
 func (x *ActorFilter) Reset() {
 	*x = ActorFilter{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +4257,7 @@ func (x *ActorFilter) String() string {
 func (*ActorFilter) ProtoMessage() {}
 
 func (x *ActorFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +4270,7 @@ func (x *ActorFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorFilter.ProtoReflect.Descriptor instead.
 func (*ActorFilter) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ActorFilter) GetAttribute() string {
@@ -3684,7 +4337,7 @@ type FindActorsRequest struct {
 
 func (x *FindActorsRequest) Reset() {
 	*x = FindActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +4349,7 @@ func (x *FindActorsRequest) String() string {
 func (*FindActorsRequest) ProtoMessage() {}
 
 func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +4362,7 @@ func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindActorsRequest.ProtoReflect.Descriptor instead.
 func (*FindActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FindActorsRequest) GetClass() string {
@@ -3771,7 +4424,7 @@ type PruneIndexesRequest struct {
 
 func (x *PruneIndexesRequest) Reset() {
 	*x = PruneIndexesRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3783,7 +4436,7 @@ func (x *PruneIndexesRequest) String() string {
 func (*PruneIndexesRequest) ProtoMessage() {}
 
 func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +4449,7 @@ func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesRequest.ProtoReflect.Descriptor instead.
 func (*PruneIndexesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PruneIndexesRequest) GetProcessor() string {
@@ -3816,7 +4469,7 @@ type PruneIndexesResponse struct {
 
 func (x *PruneIndexesResponse) Reset() {
 	*x = PruneIndexesResponse{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +4481,7 @@ func (x *PruneIndexesResponse) String() string {
 func (*PruneIndexesResponse) ProtoMessage() {}
 
 func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +4494,7 @@ func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexesResponse.ProtoReflect.Descriptor instead.
 func (*PruneIndexesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PruneIndexesResponse) GetDropped() []string {
@@ -3862,7 +4515,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +4527,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4540,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -3917,7 +4570,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +4582,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4595,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -3982,7 +4635,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4647,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4660,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -4050,7 +4703,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4062,7 +4715,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4075,7 +4728,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -4105,7 +4758,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4770,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4783,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Notification) GetValue() string {
@@ -4175,7 +4828,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4187,7 +4840,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4200,7 +4853,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -4266,7 +4919,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4931,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4944,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -4347,7 +5000,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +5012,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +5025,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -4475,7 +5128,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +5140,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +5153,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -4546,7 +5199,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +5211,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +5224,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -4608,7 +5261,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +5273,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +5286,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -4679,7 +5332,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4691,7 +5344,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4704,7 +5357,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -4767,7 +5420,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4779,7 +5432,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4792,7 +5445,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -4835,7 +5488,7 @@ type RepairCallsRequest struct {
 
 func (x *RepairCallsRequest) Reset() {
 	*x = RepairCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4847,7 +5500,7 @@ func (x *RepairCallsRequest) String() string {
 func (*RepairCallsRequest) ProtoMessage() {}
 
 func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4860,7 +5513,7 @@ func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
 func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RepairCallsRequest) GetIds() []string {
@@ -4936,7 +5589,7 @@ type RepairCallsResponse struct {
 
 func (x *RepairCallsResponse) Reset() {
 	*x = RepairCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4948,7 +5601,7 @@ func (x *RepairCallsResponse) String() string {
 func (*RepairCallsResponse) ProtoMessage() {}
 
 func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4961,7 +5614,7 @@ func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
 func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
@@ -5023,7 +5676,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5035,7 +5688,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5048,7 +5701,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -5213,7 +5866,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5225,7 +5878,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5238,7 +5891,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -5313,7 +5966,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5325,7 +5978,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5338,7 +5991,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -5484,7 +6137,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5496,7 +6149,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5509,7 +6162,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -5544,7 +6197,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +6209,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +6222,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -5635,7 +6288,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5647,7 +6300,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5660,7 +6313,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -5705,7 +6358,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5717,7 +6370,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5730,7 +6383,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -5768,7 +6421,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5780,7 +6433,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5793,7 +6446,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -5829,7 +6482,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5841,7 +6494,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5854,7 +6507,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -5925,7 +6578,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5937,7 +6590,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5950,7 +6603,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -6112,7 +6765,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6124,7 +6777,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6137,7 +6790,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -6225,7 +6878,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6237,7 +6890,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6250,7 +6903,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -6382,7 +7035,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6394,7 +7047,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6407,7 +7060,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -6458,7 +7111,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6470,7 +7123,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6483,7 +7136,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -6524,7 +7177,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6536,7 +7189,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6549,7 +7202,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -6590,7 +7243,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6602,7 +7255,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6615,7 +7268,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -6651,7 +7304,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +7316,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +7329,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SendResult) GetId() string {
@@ -6732,7 +7385,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6744,7 +7397,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6757,7 +7410,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -6789,7 +7442,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6801,7 +7454,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6814,7 +7467,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WaitItem) GetId() string {
@@ -6848,7 +7501,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6860,7 +7513,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6873,7 +7526,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -6897,7 +7550,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6909,7 +7562,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6922,7 +7575,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -6975,7 +7628,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6987,7 +7640,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7000,7 +7653,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -7087,7 +7740,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7099,7 +7752,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7112,7 +7765,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -7155,7 +7808,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7820,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7833,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -7212,7 +7865,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7224,7 +7877,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7237,7 +7890,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -7281,7 +7934,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7293,7 +7946,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7306,7 +7959,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -7366,7 +8019,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7378,7 +8031,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7391,7 +8044,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Gate) GetSocket() string {
@@ -7469,7 +8122,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7481,7 +8134,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7494,7 +8147,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -7544,7 +8197,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7556,7 +8209,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7569,7 +8222,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -7605,7 +8258,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7617,7 +8270,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7630,7 +8283,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -7678,7 +8331,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7690,7 +8343,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7703,7 +8356,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -7734,7 +8387,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7746,7 +8399,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7759,7 +8412,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -7811,7 +8464,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7823,7 +8476,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7836,7 +8489,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -7879,7 +8532,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7891,7 +8544,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7904,7 +8557,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -7952,7 +8605,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7964,7 +8617,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7977,7 +8630,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -8001,7 +8654,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8013,7 +8666,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8026,7 +8679,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -8064,7 +8717,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8076,7 +8729,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8089,7 +8742,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -8130,7 +8783,7 @@ type ResolveCallRequest struct {
 
 func (x *ResolveCallRequest) Reset() {
 	*x = ResolveCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8142,7 +8795,7 @@ func (x *ResolveCallRequest) String() string {
 func (*ResolveCallRequest) ProtoMessage() {}
 
 func (x *ResolveCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8155,7 +8808,7 @@ func (x *ResolveCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCallRequest.ProtoReflect.Descriptor instead.
 func (*ResolveCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ResolveCallRequest) GetId() string {
@@ -8217,7 +8870,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8229,7 +8882,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8242,7 +8895,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -8306,7 +8959,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8318,7 +8971,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8331,7 +8984,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -8359,7 +9012,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8371,7 +9024,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8384,7 +9037,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -8444,7 +9097,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8456,7 +9109,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8469,7 +9122,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -8601,7 +9254,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8613,7 +9266,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8626,7 +9279,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -8650,7 +9303,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8662,7 +9315,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8675,7 +9328,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8800,13 +9453,18 @@ type CallInfo struct {
 	TraceId string `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	// Why the call is waiting outside its mailbox: `delayed` (it is not due yet), `follower` (it will
 	// share another call's outcome), `suspended` (a durable function is waiting), `ask` (it waits for
-	// a reply) or `version` (it waits for a slot of its version). Empty otherwise.
+	// a reply), `version` (it waits for a slot of its version) or `limit` (it is in the queue of a
+	// shared limit). Empty otherwise.
 	Held string `protobuf:"bytes,80,opt,name=held,proto3" json:"held,omitempty"`
 	// For a delayed call, when it is or was due, in Unix microseconds.
 	NotBefore int64        `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
 	Kind      FunctionKind `protobuf:"varint,82,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
 	// The call's mailbox key. For an actor's method, the actor's ID.
 	MailboxKey string `protobuf:"bytes,83,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
+	// The shared limit that the call waits for, or that its last attempt counted toward.
+	SharedLimit string `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`
+	// The call's key in that limit.
+	LimitKey string `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
 	// For a follower, the ID of the call whose outcome it shares.
 	Leader string `protobuf:"bytes,84,opt,name=leader,proto3" json:"leader,omitempty"`
 	// For an ask, the ID of the durable call that received it.
@@ -8851,7 +9509,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8863,7 +9521,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8876,7 +9534,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *CallInfo) GetId() string {
@@ -9222,6 +9880,20 @@ func (x *CallInfo) GetMailboxKey() string {
 	return ""
 }
 
+func (x *CallInfo) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
+}
+
+func (x *CallInfo) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
 func (x *CallInfo) GetLeader() string {
 	if x != nil {
 		return x.Leader
@@ -9367,7 +10039,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9379,7 +10051,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9392,7 +10064,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -9441,7 +10113,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9453,7 +10125,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9466,7 +10138,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -9504,7 +10176,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9516,7 +10188,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9529,7 +10201,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -9576,7 +10248,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9588,7 +10260,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9601,7 +10273,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -9622,7 +10294,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9634,7 +10306,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9647,7 +10319,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -9680,7 +10352,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9692,7 +10364,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9705,7 +10377,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -9746,7 +10418,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9758,7 +10430,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9771,7 +10443,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -9793,7 +10465,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9805,7 +10477,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9818,7 +10490,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -9849,7 +10521,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9861,7 +10533,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9874,7 +10546,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9908,7 +10580,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9920,7 +10592,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9933,7 +10605,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9960,7 +10632,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9972,7 +10644,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9985,7 +10657,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Redriven) GetId() string {
@@ -10026,7 +10698,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10038,7 +10710,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10051,7 +10723,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -10071,7 +10743,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10083,7 +10755,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10096,7 +10768,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -10172,7 +10844,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10184,7 +10856,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10197,7 +10869,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -10396,7 +11068,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10408,7 +11080,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10421,7 +11093,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Sight) GetOwner() string {
@@ -10480,7 +11152,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10492,7 +11164,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10505,7 +11177,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -10596,7 +11268,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10608,7 +11280,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10621,7 +11293,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -10761,7 +11433,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10773,7 +11445,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10786,7 +11458,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -10838,7 +11510,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10850,7 +11522,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10863,7 +11535,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -10914,7 +11586,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10926,7 +11598,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10939,7 +11611,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -10961,7 +11633,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10973,7 +11645,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10986,7 +11658,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -11012,7 +11684,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11024,7 +11696,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11037,7 +11709,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -11078,7 +11750,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11090,7 +11762,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11103,7 +11775,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -11192,7 +11864,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11204,7 +11876,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11217,7 +11889,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -11264,7 +11936,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11276,7 +11948,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11289,7 +11961,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -11362,7 +12034,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11374,7 +12046,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11387,7 +12059,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -11523,7 +12195,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11535,7 +12207,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11548,7 +12220,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -11632,7 +12304,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11644,7 +12316,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11657,7 +12329,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -11710,7 +12382,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11722,7 +12394,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11735,7 +12407,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -11787,7 +12459,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11799,7 +12471,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11812,7 +12484,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -11865,7 +12537,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11877,7 +12549,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11890,7 +12562,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -11922,7 +12594,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11934,7 +12606,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11947,7 +12619,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -12000,7 +12672,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12012,7 +12684,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12025,7 +12697,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Project) GetFile() string {
@@ -12090,7 +12762,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12102,7 +12774,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12115,7 +12787,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -12173,7 +12845,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12185,7 +12857,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12198,7 +12870,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -12244,7 +12916,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12256,7 +12928,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12269,7 +12941,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -12356,7 +13028,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12368,7 +13040,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12381,7 +13053,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -12417,7 +13089,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12429,7 +13101,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12442,7 +13114,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -12478,7 +13150,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12490,7 +13162,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12503,7 +13175,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -12553,7 +13225,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12565,7 +13237,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12578,7 +13250,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -12644,7 +13316,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12656,7 +13328,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12669,7 +13341,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -12851,7 +13523,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12863,7 +13535,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12876,7 +13548,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12984,7 +13656,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12996,7 +13668,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13009,7 +13681,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -13077,7 +13749,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13089,7 +13761,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13102,7 +13774,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -13252,7 +13924,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13264,7 +13936,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13277,7 +13949,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -13348,7 +14020,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13360,7 +14032,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13373,7 +14045,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -13419,7 +14091,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13431,7 +14103,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13444,7 +14116,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 type NetworkInfo struct {
@@ -13500,7 +14172,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13512,7 +14184,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13525,7 +14197,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -13716,7 +14388,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13728,7 +14400,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13741,7 +14413,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -13790,7 +14462,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13802,7 +14474,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13815,7 +14487,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -13891,7 +14563,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13903,7 +14575,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13916,7 +14588,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -14041,7 +14713,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14053,7 +14725,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14066,7 +14738,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -14114,14 +14786,21 @@ type Explanation struct {
 	Quota string `protobuf:"bytes,80,opt,name=quota,proto3" json:"quota,omitempty"`
 	// `text` without the details of this particular call, such as its position in line. Use it to
 	// group calls that wait for the same reason. Empty if `text` has no such details.
-	Summary       string `protobuf:"bytes,30,opt,name=summary,proto3" json:"summary,omitempty"`
+	Summary string `protobuf:"bytes,30,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The name of the shared limit that the call waits for. The cause is then `shared_limit`, or
+	// `deadlock` if the holders wait for calls that cannot get a place.
+	SharedLimit string `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`
+	// The call's key in that limit.
+	LimitKey string `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	// The IDs of up to 64 calls that have the places that the call needs.
+	Holders       []string `protobuf:"bytes,742,rep,name=holders,proto3" json:"holders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14133,7 +14812,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14146,7 +14825,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Explanation) GetId() string {
@@ -14268,6 +14947,27 @@ func (x *Explanation) GetSummary() string {
 	return ""
 }
 
+func (x *Explanation) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
+}
+
+func (x *Explanation) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
+func (x *Explanation) GetHolders() []string {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
 type ListenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of a socket, processor or queue, or `QUEUE.PROCESSOR`. If empty or `*`, listens to
@@ -14285,7 +14985,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14297,7 +14997,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14310,7 +15010,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -14372,7 +15072,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14384,7 +15084,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14397,7 +15097,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Notice) GetChannel() string {
@@ -14512,7 +15212,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14524,7 +15224,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14537,7 +15237,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -14571,7 +15271,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14583,7 +15283,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14596,7 +15296,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -14625,7 +15325,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14637,7 +15337,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14650,7 +15350,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -14699,7 +15399,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14711,7 +15411,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14724,7 +15424,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -14792,7 +15492,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14804,7 +15504,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14817,7 +15517,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -14867,7 +15567,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14879,7 +15579,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14892,7 +15592,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -14952,7 +15652,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14964,7 +15664,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14977,7 +15677,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -15014,7 +15714,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15026,7 +15726,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15039,7 +15739,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -15066,7 +15766,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15078,7 +15778,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15091,7 +15791,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -15129,7 +15829,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15141,7 +15841,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15154,7 +15854,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -15216,7 +15916,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15228,7 +15928,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15241,7 +15941,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -15295,7 +15995,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15307,7 +16007,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15320,7 +16020,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -15372,7 +16072,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15384,7 +16084,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15397,7 +16097,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -15479,7 +16179,7 @@ type ImportRequest struct {
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15491,7 +16191,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15504,7 +16204,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -15578,7 +16278,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15590,7 +16290,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15603,7 +16303,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -15667,7 +16367,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15679,7 +16379,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15692,7 +16392,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -15719,7 +16419,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15731,7 +16431,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15744,7 +16444,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -15762,7 +16462,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15774,7 +16474,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15787,7 +16487,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 type ResumeRequest struct {
@@ -15798,7 +16498,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15810,7 +16510,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15823,7 +16523,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 type FinishUpgradeRequest struct {
@@ -15834,7 +16534,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15846,7 +16546,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15859,7 +16559,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 type LoginRequest struct {
@@ -15882,7 +16582,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15894,7 +16594,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15907,7 +16607,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -15960,7 +16660,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15972,7 +16672,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15985,7 +16685,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -16001,7 +16701,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16013,7 +16713,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16026,7 +16726,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -16056,7 +16756,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16068,7 +16768,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16081,7 +16781,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -16115,7 +16815,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16127,7 +16827,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16140,7 +16840,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Credential) GetToken() string {
@@ -16179,7 +16879,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16191,7 +16891,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16204,7 +16904,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 type Identity struct {
@@ -16231,7 +16931,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16243,7 +16943,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16256,7 +16956,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Identity) GetUser() string {
@@ -16329,7 +17029,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16341,7 +17041,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16354,7 +17054,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -16390,7 +17090,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16402,7 +17102,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16415,7 +17115,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -16462,7 +17162,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16474,7 +17174,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16487,7 +17187,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -16555,7 +17255,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16567,7 +17267,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16580,7 +17280,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -16644,7 +17344,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16656,7 +17356,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16669,7 +17369,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -16697,7 +17397,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16709,7 +17409,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16722,7 +17422,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -16751,7 +17451,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16763,7 +17463,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16776,7 +17476,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -16801,7 +17501,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16813,7 +17513,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16826,7 +17526,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -16851,7 +17551,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16863,7 +17563,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16876,7 +17576,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -16936,7 +17636,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16948,7 +17648,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16961,7 +17661,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -17005,7 +17705,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17017,7 +17717,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17030,7 +17730,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -17067,7 +17767,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17079,7 +17779,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17092,7 +17792,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -17148,7 +17848,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17160,7 +17860,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17173,7 +17873,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -17198,7 +17898,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17210,7 +17910,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17223,7 +17923,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 type RotateResponse struct {
@@ -17238,7 +17938,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17250,7 +17950,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17263,7 +17963,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -17290,7 +17990,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17302,7 +18002,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17315,7 +18015,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -17337,7 +18037,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17349,7 +18049,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17362,7 +18062,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -17391,7 +18091,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17403,7 +18103,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17416,7 +18116,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -17442,7 +18142,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17454,7 +18154,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17467,7 +18167,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -17489,7 +18189,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17501,7 +18201,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17514,7 +18214,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -17541,7 +18241,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17553,7 +18253,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17566,7 +18266,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -17598,7 +18298,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17610,7 +18310,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17623,7 +18323,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -17713,7 +18413,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17725,7 +18425,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17738,7 +18438,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -17881,7 +18581,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17893,7 +18593,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17906,7 +18606,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *StuckCall) GetId() string {
@@ -17943,7 +18643,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17955,7 +18655,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17968,7 +18668,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -18002,7 +18702,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18014,7 +18714,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18027,7 +18727,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -18066,7 +18766,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18078,7 +18778,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18091,7 +18791,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -18113,7 +18813,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18125,7 +18825,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18138,7 +18838,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -18198,7 +18898,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18210,7 +18910,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18223,7 +18923,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -18289,7 +18989,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18301,7 +19001,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18314,7 +19014,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -18351,7 +19051,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18363,7 +19063,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18376,7 +19076,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -18414,7 +19114,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18426,7 +19126,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18439,7 +19139,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -18490,7 +19190,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18502,7 +19202,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18515,7 +19215,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -18593,7 +19293,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18605,7 +19305,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18618,7 +19318,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -18686,7 +19386,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18698,7 +19398,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18711,7 +19411,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -18784,7 +19484,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18796,7 +19496,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18809,7 +19509,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -18845,7 +19545,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18857,7 +19557,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18870,7 +19570,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -18901,7 +19601,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18913,7 +19613,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18926,7 +19626,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -18958,7 +19658,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18970,7 +19670,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18983,7 +19683,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 type DescribeResponse struct {
@@ -18995,7 +19695,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19007,7 +19707,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19020,7 +19720,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -19042,7 +19742,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19054,7 +19754,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19067,7 +19767,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *TableInfo) GetName() string {
@@ -19106,7 +19806,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19118,7 +19818,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19131,7 +19831,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -19172,7 +19872,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19184,7 +19884,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19197,7 +19897,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -19220,7 +19920,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19232,7 +19932,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19245,7 +19945,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -19283,7 +19983,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19295,7 +19995,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19308,7 +20008,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -19354,7 +20054,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19366,7 +20066,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19379,7 +20079,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -19446,7 +20146,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19458,7 +20158,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19471,7 +20171,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 type ListFlowsResponse struct {
@@ -19485,7 +20185,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19497,7 +20197,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19510,7 +20210,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -19545,7 +20245,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19557,7 +20257,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19570,7 +20270,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -19621,7 +20321,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19633,7 +20333,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19646,7 +20346,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -19673,7 +20373,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19685,7 +20385,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19698,7 +20398,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -19718,7 +20418,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19730,7 +20430,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19743,7 +20443,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -19766,7 +20466,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19778,7 +20478,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19791,7 +20491,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Commit) GetHash() string {
@@ -19839,7 +20539,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19851,7 +20551,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19864,7 +20564,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -19905,7 +20605,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19917,7 +20617,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19930,7 +20630,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -19956,7 +20656,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19968,7 +20668,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19981,7 +20681,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -20022,7 +20722,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20034,7 +20734,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20047,7 +20747,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -20065,7 +20765,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20077,7 +20777,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20090,7 +20790,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{256}
 }
 
 type ListRepositoriesResponse struct {
@@ -20103,7 +20803,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20115,7 +20815,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20128,7 +20828,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -20148,7 +20848,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20160,7 +20860,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20173,7 +20873,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -20191,7 +20891,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20203,7 +20903,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20216,7 +20916,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{259}
 }
 
 type ListVersionsRequest struct {
@@ -20230,7 +20930,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20242,7 +20942,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20255,7 +20955,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -20282,7 +20982,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20294,7 +20994,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20307,7 +21007,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -20328,7 +21028,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20340,7 +21040,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20353,7 +21053,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -20384,7 +21084,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20396,7 +21096,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20409,7 +21109,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -20443,7 +21143,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20455,7 +21155,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20468,7 +21168,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{255}
+	return file_messages_api_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -20488,7 +21188,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20500,7 +21200,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20513,7 +21213,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{256}
+	return file_messages_api_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -20540,7 +21240,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20552,7 +21252,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20565,7 +21265,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{257}
+	return file_messages_api_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -20606,7 +21306,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20618,7 +21318,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20631,7 +21331,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{258}
+	return file_messages_api_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -20725,7 +21425,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20737,7 +21437,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20750,7 +21450,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{259}
+	return file_messages_api_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *BlobShare) GetName() string {
@@ -21028,7 +21728,63 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04call\x18\x04 \x01(\tR\x04call\"\x80\x01\n" +
+	"\x04call\x18\x04 \x01(\tR\x04call\"\x97\x01\n" +
+	"\x11ListLimitsRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
+	"\x03key\x18\x03 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\x05R\x04rows\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x05 \x01(\tR\tpageTokenB\x06\n" +
+	"\x04_key\"\x91\x01\n" +
+	"\x12ListLimitsResponse\x12,\n" +
+	"\x06limits\x18\x01 \x03(\v2\x14.flow.v1.SharedLimitR\x06limits\x12%\n" +
+	"\x04keys\x18\x02 \x03(\v2\x11.flow.v1.LimitKeyR\x04keys\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\x9e\x01\n" +
+	"\vSharedLimit\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x122\n" +
+	"\bdeclared\x18\x03 \x01(\v2\x16.flow.v1.DeclaredLimitR\bdeclared\x12)\n" +
+	"\x05usage\x18\x04 \x01(\v2\x13.flow.v1.LimitUsageR\x05usage\"G\n" +
+	"\bLimitKey\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
+	"\x05usage\x18\x02 \x01(\v2\x13.flow.v1.LimitUsageR\x05usage\"\xcd\x02\n" +
+	"\n" +
+	"LimitUsage\x12\x18\n" +
+	"\arunning\x18\x01 \x01(\x03R\arunning\x12\x18\n" +
+	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12 \n" +
+	"\vconcurrency\x18\x03 \x01(\x05R\vconcurrency\x12\x12\n" +
+	"\x04rate\x18\x04 \x01(\tR\x04rate\x12\x1e\n" +
+	"\n" +
+	"overridden\x18\x05 \x01(\bR\n" +
+	"overridden\x12\x16\n" +
+	"\x06paused\x18\x06 \x01(\bR\x06paused\x12!\n" +
+	"\fpaused_until\x18\a \x01(\x03R\vpausedUntil\x12\x14\n" +
+	"\x05cause\x18\b \x01(\tR\x05cause\x12\x14\n" +
+	"\x05until\x18\t \x01(\x03R\x05until\x12\x18\n" +
+	"\aholders\x18\n" +
+	" \x03(\tR\aholders\x124\n" +
+	"\tfunctions\x18\v \x03(\v2\x16.flow.v1.LimitFunctionR\tfunctions\"[\n" +
+	"\rLimitFunction\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x18\n" +
+	"\arunning\x18\x02 \x01(\x03R\arunning\x12\x18\n" +
+	"\awaiting\x18\x03 \x01(\x03R\awaiting\"\xfc\x01\n" +
+	"\x12UpdateLimitRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
+	"\x03key\x18\x03 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x14\n" +
+	"\x05clear\x18\x04 \x01(\bR\x05clear\x12%\n" +
+	"\vconcurrency\x18\x05 \x01(\x05H\x01R\vconcurrency\x88\x01\x01\x12\x17\n" +
+	"\x04rate\x18\x06 \x01(\tH\x02R\x04rate\x88\x01\x01\x12\x1b\n" +
+	"\x06paused\x18\a \x01(\bH\x03R\x06paused\x88\x01\x01B\x06\n" +
+	"\x04_keyB\x0e\n" +
+	"\f_concurrencyB\a\n" +
+	"\x05_rateB\t\n" +
+	"\a_paused\"2\n" +
+	"\x12PruneLimitsRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"-\n" +
+	"\x13PruneLimitsResponse\x12\x16\n" +
+	"\x06limits\x18\x01 \x03(\tR\x06limits\"\x80\x01\n" +
 	"\x14ListMailboxesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x15\n" +
 	"\x03key\x18\x02 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x12\n" +
@@ -21504,7 +22260,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\x99\x0f\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xdb\x0f\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -21564,7 +22320,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"not_before\x18Q \x01(\x03R\tnotBefore\x12)\n" +
 	"\x04kind\x18R \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x1f\n" +
 	"\vmailbox_key\x18S \x01(\tR\n" +
-	"mailboxKey\x12\x16\n" +
+	"mailboxKey\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x1c\n" +
+	"\tlimit_key\x18\xe5\x05 \x01(\tR\blimitKey\x12\x16\n" +
 	"\x06leader\x18T \x01(\tR\x06leader\x12\x15\n" +
 	"\x05asked\x18\x96\x01 \x01(\tR\x05asked\x12\x14\n" +
 	"\x05items\x18U \x01(\x04R\x05items\x12\x1c\n" +
@@ -21996,7 +22754,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"mismatched\x18\xbc\x05 \x03(\tR\n" +
 	"mismatched\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xa0\x03\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xfd\x03\n" +
 	"\vExplanation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x14\n" +
@@ -22015,7 +22773,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\amissing\x18\x0e \x03(\tR\amissing\x12+\n" +
 	"\x05sinks\x18\x0f \x03(\v2\x15.flow.v1.SinkProgressR\x05sinks\x12\x14\n" +
 	"\x05quota\x18P \x01(\tR\x05quota\x12\x18\n" +
-	"\asummary\x18\x1e \x01(\tR\asummary\"q\n" +
+	"\asummary\x18\x1e \x01(\tR\asummary\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x1c\n" +
+	"\tlimit_key\x18\xe5\x05 \x01(\tR\blimitKey\x12\x19\n" +
+	"\aholders\x18\xe6\x05 \x03(\tR\aholders\"q\n" +
 	"\rListenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bchannels\x18\x02 \x03(\tR\bchannels\x12\x1a\n" +
@@ -22594,7 +23355,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aConvert\x12\x17.flow.v1.ConvertRequest\x1a\x18.flow.v1.ConvertResponse2\x8d\x01\n" +
 	"\tMailboxes\x12E\n" +
 	"\x04List\x12\x1d.flow.v1.ListMailboxesRequest\x1a\x1e.flow.v1.ListMailboxesResponse\x129\n" +
-	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xf4\x03\n" +
+	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xc9\x01\n" +
+	"\x06Limits\x12?\n" +
+	"\x04List\x12\x1a.flow.v1.ListLimitsRequest\x1a\x1b.flow.v1.ListLimitsResponse\x12:\n" +
+	"\x06Update\x12\x1b.flow.v1.UpdateLimitRequest\x1a\x13.flow.v1.LimitUsage\x12B\n" +
+	"\x05Prune\x12\x1b.flow.v1.PruneLimitsRequest\x1a\x1c.flow.v1.PruneLimitsResponse2\xf4\x03\n" +
 	"\x06Actors\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12?\n" +
 	"\x04Find\x12\x1a.flow.v1.FindActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12K\n" +
@@ -22642,7 +23407,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 273)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 282)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -22682,293 +23447,303 @@ var file_messages_api_proto_goTypes = []any{
 	(*UnservedQueue)(nil),               // 35: flow.v1.UnservedQueue
 	(*SocketHealth)(nil),                // 36: flow.v1.SocketHealth
 	(*SocketWarning)(nil),               // 37: flow.v1.SocketWarning
-	(*ListMailboxesRequest)(nil),        // 38: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),       // 39: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                     // 40: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),        // 41: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),           // 42: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),          // 43: flow.v1.ListActorsResponse
-	(*IndexInfo)(nil),                   // 44: flow.v1.IndexInfo
-	(*ActorFilter)(nil),                 // 45: flow.v1.ActorFilter
-	(*FindActorsRequest)(nil),           // 46: flow.v1.FindActorsRequest
-	(*PruneIndexesRequest)(nil),         // 47: flow.v1.PruneIndexesRequest
-	(*PruneIndexesResponse)(nil),        // 48: flow.v1.PruneIndexesResponse
-	(*GetActorRequest)(nil),             // 49: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 50: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 51: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 52: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 53: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 54: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 55: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 56: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 57: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 58: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 59: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 60: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 61: flow.v1.RewindResponse
-	(*RepairCallsRequest)(nil),          // 62: flow.v1.RepairCallsRequest
-	(*RepairCallsResponse)(nil),         // 63: flow.v1.RepairCallsResponse
-	(*Journal)(nil),                     // 64: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 65: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 66: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 67: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 68: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 69: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 70: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 71: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 72: flow.v1.Position
-	(*RunRequest)(nil),                  // 73: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 74: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 75: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 76: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 77: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 78: flow.v1.SendItem
-	(*SendResponse)(nil),                // 79: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 80: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 81: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 82: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 83: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 84: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 85: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 86: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 87: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 88: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 89: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 90: flow.v1.Gate
-	(*GateInput)(nil),                   // 91: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 92: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 93: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 94: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 95: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 96: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 97: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 98: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 99: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 100: flow.v1.RetryCallsRequest
-	(*ResolveCallRequest)(nil),          // 101: flow.v1.ResolveCallRequest
-	(*EraseRequest)(nil),                // 102: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 103: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 104: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 105: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 106: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 107: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 108: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 109: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 110: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 111: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 112: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 113: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 114: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 115: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 116: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 117: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 118: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 119: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 120: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 121: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 122: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 123: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 124: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 125: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 126: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 127: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 128: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 129: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 130: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 131: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 132: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 133: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 134: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 135: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 136: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 137: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 138: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 139: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 140: flow.v1.InspectResponse
-	(*Project)(nil),                     // 141: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 142: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 143: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 144: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 145: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 146: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 147: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 148: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 149: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 150: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 151: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 152: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 153: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 154: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 155: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 156: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 157: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 158: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 159: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 160: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 161: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 162: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 163: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 164: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 165: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 166: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 167: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 168: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 169: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 170: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 171: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 172: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 173: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 174: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 175: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 176: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 177: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 178: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 179: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 180: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 181: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 182: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 183: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 184: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 185: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 186: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 187: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 188: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 189: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 190: flow.v1.Identity
-	(*CanRequest)(nil),                  // 191: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 192: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 193: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 194: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 195: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 196: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 197: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 198: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 199: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 200: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 201: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 202: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 203: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 204: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 205: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 206: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 207: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 208: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 209: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 210: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 211: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 212: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 213: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 214: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 215: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 216: flow.v1.History
-	(*GetRatesRequest)(nil),             // 217: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 218: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 219: flow.v1.Minute
-	(*ExportRequest)(nil),               // 220: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 221: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 222: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 223: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 224: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 225: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 226: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 227: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 228: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 229: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 230: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 231: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 232: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 233: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 234: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 235: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 236: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 237: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 238: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 239: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 240: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 241: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 242: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 243: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 244: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 245: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 246: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 247: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 248: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 249: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 250: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 251: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 252: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 253: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 254: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 255: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 256: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 257: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 258: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 259: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 260: flow.v1.BlobShare
-	nil,                                 // 261: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 262: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 263: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 264: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 265: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 266: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 267: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 268: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 269: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 270: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 271: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 272: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 273: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 274: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 275: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 276: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 277: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 278: flow.v1.Turn
-	(*TurnInput)(nil),                   // 279: flow.v1.TurnInput
-	(*Code)(nil),                        // 280: flow.v1.Code
-	(FunctionKind)(0),                   // 281: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 282: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 283: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 284: flow.v1.Arrival
-	(*Failure)(nil),                     // 285: flow.v1.Failure
-	(*Event)(nil),                       // 286: flow.v1.Event
-	(*Arguments)(nil),                   // 287: flow.v1.Arguments
-	(*Awaited)(nil),                     // 288: flow.v1.Awaited
-	(*Progress)(nil),                    // 289: flow.v1.Progress
-	(*Object)(nil),                      // 290: flow.v1.Object
-	(Kind)(0),                           // 291: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 292: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 293: flow.v1.Processor
-	(*Function)(nil),                    // 294: flow.v1.Function
-	(*Point)(nil),                       // 295: flow.v1.Point
-	(*BackupStatus)(nil),                // 296: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 297: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 298: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 299: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 300: flow.v1.ImportResult
-	(*Audited)(nil),                     // 301: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 302: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 303: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 304: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 305: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 306: flow.v1.MapPage
+	(*ListLimitsRequest)(nil),           // 38: flow.v1.ListLimitsRequest
+	(*ListLimitsResponse)(nil),          // 39: flow.v1.ListLimitsResponse
+	(*SharedLimit)(nil),                 // 40: flow.v1.SharedLimit
+	(*LimitKey)(nil),                    // 41: flow.v1.LimitKey
+	(*LimitUsage)(nil),                  // 42: flow.v1.LimitUsage
+	(*LimitFunction)(nil),               // 43: flow.v1.LimitFunction
+	(*UpdateLimitRequest)(nil),          // 44: flow.v1.UpdateLimitRequest
+	(*PruneLimitsRequest)(nil),          // 45: flow.v1.PruneLimitsRequest
+	(*PruneLimitsResponse)(nil),         // 46: flow.v1.PruneLimitsResponse
+	(*ListMailboxesRequest)(nil),        // 47: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 48: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 49: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 50: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 51: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 52: flow.v1.ListActorsResponse
+	(*IndexInfo)(nil),                   // 53: flow.v1.IndexInfo
+	(*ActorFilter)(nil),                 // 54: flow.v1.ActorFilter
+	(*FindActorsRequest)(nil),           // 55: flow.v1.FindActorsRequest
+	(*PruneIndexesRequest)(nil),         // 56: flow.v1.PruneIndexesRequest
+	(*PruneIndexesResponse)(nil),        // 57: flow.v1.PruneIndexesResponse
+	(*GetActorRequest)(nil),             // 58: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 59: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 60: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 61: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 62: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 63: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 64: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 65: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 66: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 67: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 68: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 69: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 70: flow.v1.RewindResponse
+	(*RepairCallsRequest)(nil),          // 71: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 72: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 73: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 74: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 75: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 76: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 77: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 78: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 79: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 80: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 81: flow.v1.Position
+	(*RunRequest)(nil),                  // 82: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 83: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 84: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 85: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 86: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 87: flow.v1.SendItem
+	(*SendResponse)(nil),                // 88: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 89: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 90: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 91: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 92: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 93: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 94: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 95: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 96: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 97: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 98: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 99: flow.v1.Gate
+	(*GateInput)(nil),                   // 100: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 101: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 102: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 103: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 104: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 105: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 106: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 107: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 108: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 109: flow.v1.RetryCallsRequest
+	(*ResolveCallRequest)(nil),          // 110: flow.v1.ResolveCallRequest
+	(*EraseRequest)(nil),                // 111: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 112: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 113: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 114: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 115: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 116: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 117: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 118: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 119: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 120: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 121: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 122: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 123: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 124: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 125: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 126: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 127: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 128: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 129: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 130: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 131: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 132: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 133: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 134: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 135: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 136: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 137: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 138: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 139: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 140: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 141: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 142: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 143: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 144: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 145: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 146: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 147: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 148: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 149: flow.v1.InspectResponse
+	(*Project)(nil),                     // 150: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 151: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 152: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 153: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 154: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 155: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 156: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 157: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 158: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 159: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 160: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 161: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 162: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 163: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 164: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 165: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 166: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 167: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 168: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 169: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 170: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 171: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 172: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 173: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 174: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 175: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 176: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 177: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 178: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 179: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 180: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 181: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 182: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 183: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 184: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 185: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 186: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 187: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 188: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 189: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 190: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 191: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 192: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 193: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 194: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 195: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 196: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 197: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 198: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 199: flow.v1.Identity
+	(*CanRequest)(nil),                  // 200: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 201: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 202: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 203: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 204: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 205: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 206: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 207: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 208: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 209: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 210: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 211: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 212: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 213: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 214: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 215: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 216: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 217: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 218: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 219: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 220: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 221: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 222: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 223: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 224: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 225: flow.v1.History
+	(*GetRatesRequest)(nil),             // 226: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 227: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 228: flow.v1.Minute
+	(*ExportRequest)(nil),               // 229: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 230: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 231: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 232: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 233: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 234: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 235: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 236: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 237: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 238: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 239: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 240: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 241: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 242: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 243: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 244: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 245: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 246: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 247: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 248: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 249: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 250: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 251: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 252: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 253: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 254: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 255: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 256: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 257: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 258: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 259: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 260: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 261: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 262: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 263: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 264: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 265: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 266: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 267: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 268: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 269: flow.v1.BlobShare
+	nil,                                 // 270: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 271: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 272: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 273: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 274: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 275: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 276: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 277: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 278: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 279: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 280: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 281: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 282: flow.v1.Rates.SocketsEntry
+	(*DeclaredLimit)(nil),               // 283: flow.v1.DeclaredLimit
+	(*MapRange)(nil),                    // 284: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 285: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 286: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 287: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 288: flow.v1.Turn
+	(*TurnInput)(nil),                   // 289: flow.v1.TurnInput
+	(*Code)(nil),                        // 290: flow.v1.Code
+	(FunctionKind)(0),                   // 291: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 292: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 293: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 294: flow.v1.Arrival
+	(*Failure)(nil),                     // 295: flow.v1.Failure
+	(*Event)(nil),                       // 296: flow.v1.Event
+	(*Arguments)(nil),                   // 297: flow.v1.Arguments
+	(*Awaited)(nil),                     // 298: flow.v1.Awaited
+	(*Progress)(nil),                    // 299: flow.v1.Progress
+	(*Object)(nil),                      // 300: flow.v1.Object
+	(Kind)(0),                           // 301: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 302: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 303: flow.v1.Processor
+	(*Function)(nil),                    // 304: flow.v1.Function
+	(*Point)(nil),                       // 305: flow.v1.Point
+	(*BackupStatus)(nil),                // 306: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 307: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 308: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 309: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 310: flow.v1.ImportResult
+	(*Audited)(nil),                     // 311: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 312: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 313: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 314: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 315: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 316: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	261, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	262, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	263, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	108, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	270, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	271, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	272, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	117, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	264, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	273, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	72,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	81,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	24,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	26,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	265, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	274, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
 	25,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	266, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	267, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	268, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	275, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	276, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	277, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	29,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	31,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	31,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -22980,416 +23755,428 @@ var file_messages_api_proto_depIdxs = []int32{
 	36,  // 24: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
 	37,  // 25: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
 	35,  // 26: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
-	40,  // 27: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	56,  // 28: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	44,  // 29: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
-	45,  // 30: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	274, // 31: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	53,  // 32: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	40,  // 33: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	57,  // 34: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	275, // 35: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	276, // 36: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	64,  // 37: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	277, // 38: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	108, // 39: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	278, // 40: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	279, // 41: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	279, // 42: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	276, // 43: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	108, // 44: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	280, // 45: flow.v1.Recording.code:type_name -> flow.v1.Code
-	278, // 46: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	278, // 47: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	280, // 48: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	69,  // 49: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	281, // 50: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	269, // 51: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	282, // 52: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	72,  // 53: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	282, // 54: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	72,  // 55: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	78,  // 56: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	73,  // 57: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	75,  // 58: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	80,  // 59: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	283, // 60: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	72,  // 61: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	82,  // 62: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	84,  // 63: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	108, // 64: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	283, // 65: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	87,  // 66: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	72,  // 67: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	73,  // 68: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	88,  // 69: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	108, // 70: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	283, // 71: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	89,  // 72: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	91,  // 73: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	284, // 74: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	108, // 75: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	72,  // 76: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	99,  // 77: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	283, // 78: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	45,  // 79: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	105, // 80: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 81: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	107, // 82: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	283, // 83: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	285, // 84: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	286, // 85: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	287, // 86: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	72,  // 87: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	288, // 88: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	289, // 89: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	281, // 90: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	285, // 91: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
-	282, // 92: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	111, // 93: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	108, // 94: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	270, // 95: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	116, // 96: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	283, // 97: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	119, // 98: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	283, // 99: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	72,  // 100: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	123, // 101: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	108, // 102: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	72,  // 103: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	126, // 104: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	73,  // 105: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	108, // 106: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	108, // 107: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	290, // 108: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	291, // 109: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	290, // 110: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	291, // 111: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	291, // 112: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	72,  // 113: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	290, // 114: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	72,  // 115: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	290, // 116: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	290, // 117: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	90,  // 118: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	292, // 119: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	135, // 120: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	291, // 121: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	72,  // 122: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	290, // 123: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	72,  // 124: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	293, // 125: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	294, // 126: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	141, // 127: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	149, // 128: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	271, // 129: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	152, // 130: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	154, // 131: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	153, // 132: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	161, // 133: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	91,  // 134: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	295, // 135: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	290, // 136: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	159, // 137: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	296, // 138: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	297, // 139: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	157, // 140: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	158, // 141: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	298, // 142: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	108, // 143: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	166, // 144: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	167, // 145: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	170, // 146: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	170, // 147: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	108, // 148: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	167, // 149: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	72,  // 150: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	45,  // 151: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	175, // 152: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	176, // 153: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	108, // 154: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	166, // 155: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	64,  // 156: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	178, // 157: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	57,  // 158: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	299, // 159: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	300, // 160: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	200, // 161: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	201, // 162: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	201, // 163: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	291, // 164: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	301, // 165: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	212, // 166: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	213, // 167: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	272, // 168: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	214, // 169: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	219, // 170: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	233, // 171: flow.v1.History.rates:type_name -> flow.v1.Rates
-	222, // 172: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	72,  // 173: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	291, // 174: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	222, // 175: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	225, // 176: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	72,  // 177: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	291, // 178: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	226, // 179: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	231, // 180: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	232, // 181: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	273, // 182: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	236, // 183: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	239, // 184: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	302, // 185: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	243, // 186: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	303, // 187: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	304, // 188: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	305, // 189: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	255, // 190: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	257, // 191: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	295, // 192: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	260, // 193: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	260, // 194: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	260, // 195: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	73,  // 196: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	73,  // 197: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	75,  // 198: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	77,  // 199: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	81,  // 200: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	85,  // 201: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	88,  // 202: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	92,  // 203: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	93,  // 204: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	95,  // 205: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	122, // 206: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	125, // 207: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	128, // 208: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	96,  // 209: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	97,  // 210: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	100, // 211: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	101, // 212: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	109, // 213: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	234, // 214: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	112, // 215: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	113, // 216: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	114, // 217: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	117, // 218: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	120, // 219: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	102, // 220: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	103, // 221: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	160, // 222: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	162, // 223: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	164, // 224: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	168, // 225: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 226: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 227: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	130, // 228: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	131, // 229: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	132, // 230: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	133, // 231: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	136, // 232: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	133, // 233: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	138, // 234: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	139, // 235: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	142, // 236: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	144, // 237: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	145, // 238: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	146, // 239: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	147, // 240: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	150, // 241: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	155, // 242: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	210, // 243: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	215, // 244: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	217, // 245: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	237, // 246: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	240, // 247: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	241, // 248: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	252, // 249: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	244, // 250: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	246, // 251: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	248, // 252: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	250, // 253: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	254, // 254: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	258, // 255: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	171, // 256: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	180, // 257: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	173, // 258: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	177, // 259: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	181, // 260: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	182, // 261: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	183, // 262: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	184, // 263: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	185, // 264: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	187, // 265: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	189, // 266: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	191, // 267: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	193, // 268: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	194, // 269: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	196, // 270: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	206, // 271: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	208, // 272: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	202, // 273: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	204, // 274: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	198, // 275: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 276: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 277: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 278: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 279: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 280: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 281: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	12,  // 282: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 283: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	73,  // 284: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 285: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 286: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 287: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	38,  // 288: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	41,  // 289: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	42,  // 290: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	46,  // 291: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	47,  // 292: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	49,  // 293: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	50,  // 294: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	51,  // 295: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	54,  // 296: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	55,  // 297: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	58,  // 298: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	59,  // 299: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	60,  // 300: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	62,  // 301: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	65,  // 302: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	67,  // 303: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	70,  // 304: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	27,  // 305: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	27,  // 306: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	33,  // 307: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	22,  // 308: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	227, // 309: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	229, // 310: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	220, // 311: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	223, // 312: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	223, // 313: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	108, // 314: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	74,  // 315: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	76,  // 316: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	79,  // 317: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	83,  // 318: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	86,  // 319: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	89,  // 320: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	108, // 321: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	94,  // 322: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	108, // 323: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	124, // 324: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	127, // 325: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	129, // 326: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	108, // 327: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	98,  // 328: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	106, // 329: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	108, // 330: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	110, // 331: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	235, // 332: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	111, // 333: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	111, // 334: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	115, // 335: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	118, // 336: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	121, // 337: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	105, // 338: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	104, // 339: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	161, // 340: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	163, // 341: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	165, // 342: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	169, // 343: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 344: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 345: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	134, // 346: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	134, // 347: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	134, // 348: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	134, // 349: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	137, // 350: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	134, // 351: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	134, // 352: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	140, // 353: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	143, // 354: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	149, // 355: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	149, // 356: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	149, // 357: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	148, // 358: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	151, // 359: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	156, // 360: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	211, // 361: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	216, // 362: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	218, // 363: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	238, // 364: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	134, // 365: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	242, // 366: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	253, // 367: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	245, // 368: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	247, // 369: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	249, // 370: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	251, // 371: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	149, // 372: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	259, // 373: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	172, // 374: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	134, // 375: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	174, // 376: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	179, // 377: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	134, // 378: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	134, // 379: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	134, // 380: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	188, // 381: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	186, // 382: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	188, // 383: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	190, // 384: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	192, // 385: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	188, // 386: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	195, // 387: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	197, // 388: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	207, // 389: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	209, // 390: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	203, // 391: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	205, // 392: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	199, // 393: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	74,  // 394: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	108, // 395: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	108, // 396: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	108, // 397: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	74,  // 398: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 399: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	13,  // 400: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 401: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 402: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 403: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 404: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 405: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	39,  // 406: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	40,  // 407: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	43,  // 408: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	43,  // 409: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	48,  // 410: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	56,  // 411: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	306, // 412: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	52,  // 413: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	56,  // 414: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	56,  // 415: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	64,  // 416: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	64,  // 417: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	61,  // 418: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	63,  // 419: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	66,  // 420: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	68,  // 421: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	71,  // 422: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	28,  // 423: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	28,  // 424: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	34,  // 425: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	23,  // 426: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	228, // 427: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	230, // 428: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	221, // 429: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	224, // 430: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	224, // 431: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	314, // [314:432] is the sub-list for method output_type
-	196, // [196:314] is the sub-list for method input_type
-	196, // [196:196] is the sub-list for extension type_name
-	196, // [196:196] is the sub-list for extension extendee
-	0,   // [0:196] is the sub-list for field type_name
+	40,  // 27: flow.v1.ListLimitsResponse.limits:type_name -> flow.v1.SharedLimit
+	41,  // 28: flow.v1.ListLimitsResponse.keys:type_name -> flow.v1.LimitKey
+	283, // 29: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
+	42,  // 30: flow.v1.SharedLimit.usage:type_name -> flow.v1.LimitUsage
+	42,  // 31: flow.v1.LimitKey.usage:type_name -> flow.v1.LimitUsage
+	43,  // 32: flow.v1.LimitUsage.functions:type_name -> flow.v1.LimitFunction
+	49,  // 33: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	65,  // 34: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	53,  // 35: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	54,  // 36: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	284, // 37: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	62,  // 38: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	49,  // 39: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	66,  // 40: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	285, // 41: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	286, // 42: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	73,  // 43: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	287, // 44: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	117, // 45: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	288, // 46: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	289, // 47: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	289, // 48: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	286, // 49: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	117, // 50: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	290, // 51: flow.v1.Recording.code:type_name -> flow.v1.Code
+	288, // 52: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	288, // 53: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	290, // 54: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	78,  // 55: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	291, // 56: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	278, // 57: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	292, // 58: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	81,  // 59: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	292, // 60: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	81,  // 61: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	87,  // 62: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	82,  // 63: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	84,  // 64: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	89,  // 65: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	293, // 66: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	81,  // 67: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	91,  // 68: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	93,  // 69: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	117, // 70: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	293, // 71: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	96,  // 72: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	81,  // 73: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	82,  // 74: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	97,  // 75: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	117, // 76: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	293, // 77: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	98,  // 78: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	100, // 79: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	294, // 80: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	117, // 81: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	81,  // 82: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	108, // 83: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	293, // 84: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	54,  // 85: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	114, // 86: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 87: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	116, // 88: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	293, // 89: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	295, // 90: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	296, // 91: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	297, // 92: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	81,  // 93: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	298, // 94: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	299, // 95: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	291, // 96: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	295, // 97: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
+	292, // 98: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	120, // 99: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	117, // 100: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	279, // 101: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	125, // 102: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	293, // 103: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	128, // 104: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	293, // 105: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	81,  // 106: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	132, // 107: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	117, // 108: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	81,  // 109: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	135, // 110: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	82,  // 111: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	117, // 112: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	117, // 113: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	300, // 114: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	301, // 115: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	300, // 116: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	301, // 117: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	301, // 118: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	81,  // 119: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	300, // 120: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	81,  // 121: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	300, // 122: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	300, // 123: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	99,  // 124: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	302, // 125: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	144, // 126: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	301, // 127: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	81,  // 128: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	300, // 129: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	81,  // 130: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	303, // 131: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	304, // 132: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	150, // 133: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	158, // 134: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	280, // 135: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	161, // 136: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	163, // 137: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	162, // 138: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	170, // 139: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	100, // 140: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	305, // 141: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	300, // 142: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	168, // 143: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	306, // 144: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	307, // 145: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	166, // 146: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	167, // 147: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	308, // 148: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	117, // 149: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	175, // 150: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	176, // 151: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	179, // 152: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	179, // 153: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	117, // 154: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	176, // 155: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	81,  // 156: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	54,  // 157: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	184, // 158: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	185, // 159: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	117, // 160: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	175, // 161: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	73,  // 162: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	187, // 163: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	66,  // 164: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	309, // 165: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	310, // 166: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	209, // 167: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	210, // 168: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	210, // 169: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	301, // 170: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	311, // 171: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	221, // 172: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	222, // 173: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	281, // 174: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	223, // 175: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	228, // 176: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	242, // 177: flow.v1.History.rates:type_name -> flow.v1.Rates
+	231, // 178: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	81,  // 179: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	301, // 180: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	231, // 181: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	234, // 182: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	81,  // 183: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	301, // 184: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	235, // 185: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	240, // 186: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	241, // 187: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	282, // 188: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	245, // 189: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	248, // 190: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	312, // 191: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	252, // 192: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	313, // 193: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	314, // 194: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	315, // 195: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	264, // 196: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	266, // 197: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	305, // 198: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	269, // 199: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	269, // 200: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	269, // 201: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	82,  // 202: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	82,  // 203: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	84,  // 204: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	86,  // 205: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	90,  // 206: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	94,  // 207: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	97,  // 208: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	101, // 209: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	102, // 210: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	104, // 211: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	131, // 212: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	134, // 213: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	137, // 214: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	105, // 215: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	106, // 216: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	109, // 217: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	110, // 218: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	118, // 219: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	243, // 220: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	121, // 221: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	122, // 222: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	123, // 223: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	126, // 224: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	129, // 225: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	111, // 226: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	112, // 227: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	169, // 228: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	171, // 229: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	173, // 230: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	177, // 231: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 232: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 233: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	139, // 234: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	140, // 235: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	141, // 236: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	142, // 237: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	145, // 238: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	142, // 239: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	147, // 240: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	148, // 241: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	151, // 242: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	153, // 243: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	154, // 244: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	155, // 245: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	156, // 246: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	159, // 247: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	164, // 248: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	219, // 249: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	224, // 250: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	226, // 251: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	246, // 252: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	249, // 253: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	250, // 254: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	261, // 255: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	253, // 256: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	255, // 257: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	257, // 258: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	259, // 259: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	263, // 260: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	267, // 261: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	180, // 262: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	189, // 263: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	182, // 264: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	186, // 265: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	190, // 266: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	191, // 267: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	192, // 268: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	193, // 269: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	194, // 270: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	196, // 271: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	198, // 272: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	200, // 273: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	202, // 274: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	203, // 275: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	205, // 276: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	215, // 277: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	217, // 278: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	211, // 279: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	213, // 280: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	207, // 281: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 282: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 283: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 284: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 285: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 286: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 287: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	12,  // 288: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 289: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	82,  // 290: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 291: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 292: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 293: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	47,  // 294: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	50,  // 295: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	38,  // 296: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	44,  // 297: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	45,  // 298: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	51,  // 299: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	55,  // 300: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	56,  // 301: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	58,  // 302: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	59,  // 303: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	60,  // 304: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	63,  // 305: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	64,  // 306: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	67,  // 307: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	68,  // 308: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	69,  // 309: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	71,  // 310: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	74,  // 311: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	76,  // 312: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	79,  // 313: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	27,  // 314: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	27,  // 315: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	33,  // 316: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	22,  // 317: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	236, // 318: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	238, // 319: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	229, // 320: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	232, // 321: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	232, // 322: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	117, // 323: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	83,  // 324: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	85,  // 325: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	88,  // 326: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	92,  // 327: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	95,  // 328: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	98,  // 329: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	117, // 330: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	103, // 331: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	117, // 332: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	133, // 333: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	136, // 334: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	138, // 335: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	117, // 336: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	107, // 337: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	115, // 338: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	117, // 339: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	119, // 340: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	244, // 341: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	120, // 342: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	120, // 343: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	124, // 344: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	127, // 345: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	130, // 346: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	114, // 347: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	113, // 348: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	170, // 349: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	172, // 350: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	174, // 351: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	178, // 352: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 353: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 354: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	143, // 355: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	143, // 356: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	143, // 357: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	143, // 358: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	146, // 359: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	143, // 360: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	143, // 361: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	149, // 362: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	152, // 363: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	158, // 364: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	158, // 365: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	158, // 366: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	157, // 367: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	160, // 368: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	165, // 369: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	220, // 370: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	225, // 371: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	227, // 372: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	247, // 373: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	143, // 374: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	251, // 375: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	262, // 376: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	254, // 377: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	256, // 378: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	258, // 379: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	260, // 380: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	158, // 381: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	268, // 382: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	181, // 383: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	143, // 384: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	183, // 385: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	188, // 386: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	143, // 387: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	143, // 388: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	143, // 389: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	197, // 390: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	195, // 391: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	197, // 392: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	199, // 393: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	201, // 394: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	197, // 395: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	204, // 396: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	206, // 397: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	216, // 398: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	218, // 399: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	212, // 400: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	214, // 401: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	208, // 402: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	83,  // 403: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	117, // 404: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	117, // 405: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	117, // 406: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	83,  // 407: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 408: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	13,  // 409: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 410: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 411: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 412: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 413: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 414: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	48,  // 415: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	49,  // 416: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	39,  // 417: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	42,  // 418: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	46,  // 419: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	52,  // 420: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	52,  // 421: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	57,  // 422: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	65,  // 423: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	316, // 424: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	61,  // 425: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	65,  // 426: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	65,  // 427: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	73,  // 428: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	73,  // 429: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	70,  // 430: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	72,  // 431: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	75,  // 432: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	77,  // 433: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	80,  // 434: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	28,  // 435: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	28,  // 436: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	34,  // 437: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	23,  // 438: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	237, // 439: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	239, // 440: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	230, // 441: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	233, // 442: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	233, // 443: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	323, // [323:444] is the sub-list for method output_type
+	202, // [202:323] is the sub-list for method input_type
+	202, // [202:202] is the sub-list for extension type_name
+	202, // [202:202] is the sub-list for extension extendee
+	0,   // [0:202] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -23403,26 +24190,28 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[18].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[19].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[37].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[40].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[53].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[54].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[72].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[130].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[143].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[151].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[166].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[217].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[43].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[46].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[62].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[63].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[81].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[93].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[116].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[139].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[152].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[160].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[175].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[226].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   273,
+			NumMessages:   282,
 			NumExtensions: 0,
-			NumServices:   13,
+			NumServices:   14,
 		},
 		GoTypes:           file_messages_api_proto_goTypes,
 		DependencyIndexes: file_messages_api_proto_depIdxs,

@@ -533,6 +533,9 @@ func appendRequest(b []byte, m *Request) []byte {
 	if len(m.RunTags) > 0 {
 		b = wire.Each(b, 720, m.RunTags)
 	}
+	if len(m.SharedLimit) > 0 {
+		b = wire.Element(b, 740, m.SharedLimit)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -545,7 +548,7 @@ func validRequest(m *Request) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
 		wire.Valid(m.RunTags...) &&
-		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal())
+		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal(), m.GetSharedLimit())
 }
 
 func appendReminder(b []byte, m *Reminder) []byte {
@@ -1074,6 +1077,18 @@ func appendCall(b []byte, m *Call) []byte {
 		b = wire.Each(b, 721, m.SetTags)
 	}
 	b = wire.Flag(b, 722, m.HidesTags)
+	if len(m.SharedLimit) > 0 {
+		b = wire.Element(b, 740, m.SharedLimit)
+	}
+	if len(m.LimitKey) > 0 {
+		b = wire.Element(b, 741, m.LimitKey)
+	}
+	if m.LimitQueue != 0 {
+		b = wire.Number(b, 742, m.LimitQueue)
+	}
+	if m.LimitAttempt != 0 {
+		b = wire.Number(b, 743, m.LimitAttempt)
+	}
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -1105,7 +1120,7 @@ func validCall(m *Call) bool {
 		(m.LastError == nil || validFailure(m.LastError)) &&
 		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.SetTags...) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetInput())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1254,6 +1269,9 @@ func appendClosure(b []byte, m *Closure) []byte {
 	if len(m.Tags) > 0 {
 		b = wire.Each(b, 720, m.Tags)
 	}
+	if len(m.SharedLimit) > 0 {
+		b = wire.Element(b, 740, m.SharedLimit)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1262,7 +1280,7 @@ func validClosure(m *Closure) bool {
 		return true
 	}
 	return wire.Valid(m.Tags...) &&
-		wire.Valid(m.GetName())
+		wire.Valid(m.GetName(), m.GetSharedLimit())
 }
 
 func appendRerun(b []byte, m *Rerun) []byte {
@@ -1517,6 +1535,12 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if len(m.SetTags) > 0 {
 		b = wire.Each(b, 721, m.SetTags)
 	}
+	if len(m.SharedLimit) > 0 {
+		b = wire.Element(b, 740, m.SharedLimit)
+	}
+	if len(m.LimitKey) > 0 {
+		b = wire.Element(b, 741, m.LimitKey)
+	}
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -1547,7 +1571,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.LastError == nil || validFailure(m.LastError)) &&
 		wire.Valid(m.RunTags...) &&
 		wire.Valid(m.SetTags...) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetInput())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -1899,6 +1923,18 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = wire.Each(b, 721, m.SetTags)
 	}
 	b = wire.Flag(b, 722, m.HidesTags)
+	if len(m.SharedLimit) > 0 {
+		b = wire.Element(b, 740, m.SharedLimit)
+	}
+	if len(m.LimitKey) > 0 {
+		b = wire.Element(b, 741, m.LimitKey)
+	}
+	if m.LimitQueue != 0 {
+		b = wire.Number(b, 742, m.LimitQueue)
+	}
+	if m.LimitAttempt != 0 {
+		b = wire.Number(b, 743, m.LimitAttempt)
+	}
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
@@ -2467,6 +2503,14 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.SetTags = append(m.SetTags, r.string())
 		case 722<<3 | number:
 			m.HidesTags = r.varint() != 0
+		case 740<<3 | text:
+			m.SharedLimit = r.string()
+		case 741<<3 | text:
+			m.LimitKey = r.string()
+		case 742<<3 | number:
+			m.LimitQueue = uint64(r.varint())
+		case 743<<3 | number:
+			m.LimitAttempt = uint32(r.varint())
 		case 790<<3 | text:
 			m.Input = r.string()
 		default:
@@ -2804,6 +2848,10 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.RunTags = append(m.RunTags, r.string())
 		case 721<<3 | text:
 			m.SetTags = append(m.SetTags, r.string())
+		case 740<<3 | text:
+			m.SharedLimit = r.string()
+		case 741<<3 | text:
+			m.LimitKey = r.string()
 		case 790<<3 | text:
 			m.Input = r.string()
 		default:

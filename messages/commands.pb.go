@@ -106,6 +106,7 @@ const (
 	Hold_HOLD_STALLED   Hold = 4 // it has stalled, or is a step whose durable function could not be replayed
 	Hold_HOLD_ASK       Hold = 5 // it is an ask, which a reply completes
 	Hold_HOLD_VERSION   Hold = 6 // it waits for a slot of the version that it is pinned to
+	Hold_HOLD_LIMIT     Hold = 7 // it waits in the queue of a shared limit
 )
 
 // Enum value maps for Hold.
@@ -118,6 +119,7 @@ var (
 		4: "HOLD_STALLED",
 		5: "HOLD_ASK",
 		6: "HOLD_VERSION",
+		7: "HOLD_LIMIT",
 	}
 	Hold_value = map[string]int32{
 		"HOLD_NONE":      0,
@@ -127,6 +129,7 @@ var (
 		"HOLD_STALLED":   4,
 		"HOLD_ASK":       5,
 		"HOLD_VERSION":   6,
+		"HOLD_LIMIT":     7,
 	}
 )
 
@@ -1280,6 +1283,10 @@ type Call struct {
 	Artifacts      []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                                  // as in the last attempt's Complete; stored apart from the record
 	HasArtifacts   bool                   `protobuf:"varint,221,opt,name=has_artifacts,json=hasArtifacts,proto3" json:"has_artifacts,omitempty"`
 	RetainedBytes  uint64                 `protobuf:"varint,222,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what the call counts toward Retention.bytes
+	SharedLimit    string                 `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`        // the last shared limit that applied to the call
+	LimitKey       string                 `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`                 // its key in that limit
+	LimitQueue     uint64                 `protobuf:"varint,742,opt,name=limit_queue,json=limitQueue,proto3" json:"limit_queue,omitempty"`          // with HOLD_LIMIT, the number of the limit's queue that has the call
+	LimitAttempt   uint32                 `protobuf:"varint,743,opt,name=limit_attempt,json=limitAttempt,proto3" json:"limit_attempt,omitempty"`    // the last attempt that had a place in the limit
 	Policy         *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                                     // overrides the socket's settings; read it with Call.Overrides
 	Blocking       bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
 	SeenState      []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
@@ -1899,6 +1906,34 @@ func (x *Call) GetRetainedBytes() uint64 {
 	return 0
 }
 
+func (x *Call) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
+}
+
+func (x *Call) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
+func (x *Call) GetLimitQueue() uint64 {
+	if x != nil {
+		return x.LimitQueue
+	}
+	return 0
+}
+
+func (x *Call) GetLimitAttempt() uint32 {
+	if x != nil {
+		return x.LimitAttempt
+	}
+	return 0
+}
+
 func (x *Call) GetPolicy() *StepPolicy {
 	if x != nil {
 		return x.Policy
@@ -2274,10 +2309,11 @@ func (x *Step) GetClosure() *Closure {
 // Closure identifies the code of a durable function's step.
 type Closure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`   // as the function wrote it
-	Turn          uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`  // the turn that sent the request
-	Tag           uint32                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`    // the attempt that committed that turn
-	Tags          []string               `protobuf:"bytes,720,rep,name=tags,proto3" json:"tags,omitempty"` // the parent's ordinary tags that the step sees; they are not indexed
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                    // as the function wrote it
+	Turn          uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`                                   // the turn that sent the request
+	Tag           uint32                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`                                     // the attempt that committed that turn
+	Tags          []string               `protobuf:"bytes,720,rep,name=tags,proto3" json:"tags,omitempty"`                                  // the parent's ordinary tags that the step sees; they are not indexed
+	SharedLimit   string                 `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"` // if empty, the step has the limit of its function
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2338,6 +2374,13 @@ func (x *Closure) GetTags() []string {
 		return x.Tags
 	}
 	return nil
+}
+
+func (x *Closure) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
 }
 
 // InheritedCode is the commit that a workflow's steps run if they belong to the processor.
@@ -7295,6 +7338,7 @@ type ConfigureSocket struct {
 	Keys           *KeyRules              `protobuf:"bytes,81,opt,name=keys,proto3" json:"keys,omitempty"`                                            // unset: the socket has one plain mailbox; ignored for methods
 	Expire         int64                  `protobuf:"varint,82,opt,name=expire,proto3" json:"expire,omitempty"`                                       // of a method: as in Socket; the last value applies to the whole class
 	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
+	SharedLimit    string                 `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`          // from LevelSharedLimits on
 	Paused         bool                   `protobuf:"varint,470,opt,name=paused,proto3" json:"paused,omitempty"`                                      // from LevelSocketPause on
 	Alone          bool                   `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`                                        // its calls never go to a wide slot; from LevelConcurrency on
 	Abandoned      string                 `protobuf:"bytes,530,opt,name=abandoned,proto3" json:"abandoned,omitempty"`                                 // if set, a forced removal fails the calls with this message; from LevelExpectedSockets on
@@ -7547,6 +7591,13 @@ func (x *ConfigureSocket) GetRunAhead() bool {
 		return x.RunAhead
 	}
 	return false
+}
+
+func (x *ConfigureSocket) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
 }
 
 func (x *ConfigureSocket) GetPaused() bool {
@@ -10306,6 +10357,305 @@ func (x *PruneIndexes) GetBy() *By {
 	return nil
 }
 
+// A limit that the functions and steps of a processor share, as its code declares it.
+type DeclaredLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The maximum number of running attempts. If 0, there is no limit.
+	Concurrency int32 `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// The maximum rate of starts, as `N/s`, `N/m` or `N/h`. If empty, there is no limit.
+	RateLimit string `protobuf:"bytes,3,opt,name=rate_limit,json=rateLimit,proto3" json:"rate_limit,omitempty"`
+	// The tag whose value is a call's key. If empty, the key is the call's mailbox key.
+	PerTag string `protobuf:"bytes,4,opt,name=per_tag,json=perTag,proto3" json:"per_tag,omitempty"`
+	// Like `concurrency`, for each key.
+	KeyConcurrency int32 `protobuf:"varint,5,opt,name=key_concurrency,json=keyConcurrency,proto3" json:"key_concurrency,omitempty"`
+	// Like `rate_limit`, for each key.
+	KeyRate string `protobuf:"bytes,6,opt,name=key_rate,json=keyRate,proto3" json:"key_rate,omitempty"`
+	// Whether the current code does not declare the limit.
+	Undeclared    bool `protobuf:"varint,7,opt,name=undeclared,proto3" json:"undeclared,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclaredLimit) Reset() {
+	*x = DeclaredLimit{}
+	mi := &file_messages_commands_proto_msgTypes[99]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclaredLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclaredLimit) ProtoMessage() {}
+
+func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[99]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
+func (*DeclaredLimit) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+}
+
+func (x *DeclaredLimit) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DeclaredLimit) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *DeclaredLimit) GetRateLimit() string {
+	if x != nil {
+		return x.RateLimit
+	}
+	return ""
+}
+
+func (x *DeclaredLimit) GetPerTag() string {
+	if x != nil {
+		return x.PerTag
+	}
+	return ""
+}
+
+func (x *DeclaredLimit) GetKeyConcurrency() int32 {
+	if x != nil {
+		return x.KeyConcurrency
+	}
+	return 0
+}
+
+func (x *DeclaredLimit) GetKeyRate() string {
+	if x != nil {
+		return x.KeyRate
+	}
+	return ""
+}
+
+func (x *DeclaredLimit) GetUndeclared() bool {
+	if x != nil {
+		return x.Undeclared
+	}
+	return false
+}
+
+// ConfigureLimits sets a processor's shared limits, and drops its others. It needs LevelSharedLimits.
+type ConfigureLimits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Limits        []*DeclaredLimit       `protobuf:"bytes,2,rep,name=limits,proto3" json:"limits,omitempty"`       // sorted by name
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfigureLimits) Reset() {
+	*x = ConfigureLimits{}
+	mi := &file_messages_commands_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfigureLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfigureLimits) ProtoMessage() {}
+
+func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
+func (*ConfigureLimits) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *ConfigureLimits) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ConfigureLimits) GetLimits() []*DeclaredLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+// OverrideLimit changes a shared limit, or one of its keys. It needs LevelSharedLimits.
+type OverrideLimit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Key           *string                `protobuf:"bytes,3,opt,name=key,proto3,oneof" json:"key,omitempty"`                  // unset: the whole limit
+	Clear         bool                   `protobuf:"varint,4,opt,name=clear,proto3" json:"clear,omitempty"`                   // first remove all overrides
+	Concurrency   *int32                 `protobuf:"varint,5,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"` // 0: no limit
+	Rate          *string                `protobuf:"bytes,6,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                // empty: no limit
+	Paused        *bool                  `protobuf:"varint,7,opt,name=paused,proto3,oneof" json:"paused,omitempty"`           // false also ends the pause of a snooze
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OverrideLimit) Reset() {
+	*x = OverrideLimit{}
+	mi := &file_messages_commands_proto_msgTypes[101]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OverrideLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OverrideLimit) ProtoMessage() {}
+
+func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[101]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
+func (*OverrideLimit) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+}
+
+func (x *OverrideLimit) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *OverrideLimit) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *OverrideLimit) GetKey() string {
+	if x != nil && x.Key != nil {
+		return *x.Key
+	}
+	return ""
+}
+
+func (x *OverrideLimit) GetClear() bool {
+	if x != nil {
+		return x.Clear
+	}
+	return false
+}
+
+func (x *OverrideLimit) GetConcurrency() int32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
+	}
+	return 0
+}
+
+func (x *OverrideLimit) GetRate() string {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return ""
+}
+
+func (x *OverrideLimit) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+// PruneLimits drops the shared limits that none of a processor's code declares. It needs
+// LevelSharedLimits.
+type PruneLimits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
+	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneLimits) Reset() {
+	*x = PruneLimits{}
+	mi := &file_messages_commands_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneLimits) ProtoMessage() {}
+
+func (x *PruneLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
+func (*PruneLimits) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *PruneLimits) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *PruneLimits) GetBy() *By {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
 // RemoveClass deletes the state of all actors of a class. Removing a processor does so for all its
 // classes. Removing sockets never deletes state.
 type RemoveClass struct {
@@ -10318,7 +10668,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10330,7 +10680,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10343,7 +10693,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -10397,7 +10747,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10409,7 +10759,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10422,7 +10772,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Changes) GetBase() string {
@@ -10612,7 +10962,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10624,7 +10974,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10637,7 +10987,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -10671,7 +11021,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10683,7 +11033,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10696,7 +11046,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -10719,7 +11069,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10731,7 +11081,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10744,7 +11094,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -10820,6 +11170,8 @@ type Request struct {
 	Refusal *string `protobuf:"bytes,152,opt,name=refusal,proto3,oneof" json:"refusal,omitempty"`
 	// Whether the processor may answer the event in the calls of any user. The node sets this field.
 	AnyOwner bool `protobuf:"varint,153,opt,name=any_owner,json=anyOwner,proto3" json:"any_owner,omitempty"`
+	// For a step, the name of its shared limit. If empty, the step has the limit of its function.
+	SharedLimit string `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`
 	// The target socket's ID. The node sets this field and the next three.
 	Socket string `protobuf:"bytes,20,opt,name=socket,proto3" json:"socket,omitempty"`
 	// The target socket's name.
@@ -10839,7 +11191,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10851,7 +11203,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10864,7 +11216,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -11000,6 +11352,13 @@ func (x *Request) GetAnyOwner() bool {
 	return false
 }
 
+func (x *Request) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
+}
+
 func (x *Request) GetSocket() string {
 	if x != nil {
 		return x.Socket
@@ -11055,7 +11414,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11067,7 +11426,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11080,7 +11439,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -11122,7 +11481,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11134,7 +11493,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11147,7 +11506,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -11237,7 +11596,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11249,7 +11608,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11262,7 +11621,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -11393,7 +11752,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11405,7 +11764,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11418,7 +11777,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -11532,7 +11891,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11544,7 +11903,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11557,7 +11916,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -11653,7 +12012,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11665,7 +12024,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11678,7 +12037,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -11744,7 +12103,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11756,7 +12115,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11769,7 +12128,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -11817,7 +12176,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11829,7 +12188,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11842,7 +12201,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -11866,7 +12225,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11878,7 +12237,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11891,7 +12250,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -11945,7 +12304,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11957,7 +12316,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11970,7 +12329,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -12033,7 +12392,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12045,7 +12404,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12058,7 +12417,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -12109,7 +12468,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12121,7 +12480,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12134,7 +12493,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -12218,7 +12577,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12230,7 +12589,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12243,7 +12602,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -12282,7 +12641,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12294,7 +12653,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12307,7 +12666,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -12372,7 +12731,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12384,7 +12743,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12397,7 +12756,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -12434,7 +12793,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12446,7 +12805,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12459,7 +12818,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -12502,7 +12861,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12514,7 +12873,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12527,7 +12886,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -12549,7 +12908,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12561,7 +12920,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12574,7 +12933,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -12608,7 +12967,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12620,7 +12979,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12633,7 +12992,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -12659,7 +13018,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12671,7 +13030,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12684,7 +13043,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -12748,7 +13107,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12760,7 +13119,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12773,7 +13132,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -12807,7 +13166,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12819,7 +13178,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12832,7 +13191,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -12853,7 +13212,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12865,7 +13224,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12878,7 +13237,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -12907,7 +13266,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12919,7 +13278,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12932,7 +13291,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -12967,7 +13326,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12979,7 +13338,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12992,7 +13351,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -13022,7 +13381,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13034,7 +13393,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13047,7 +13406,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -13118,7 +13477,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13130,7 +13489,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13143,7 +13502,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -13374,7 +13733,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13386,7 +13745,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13399,7 +13758,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -13428,7 +13787,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13440,7 +13799,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13453,7 +13812,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -13489,7 +13848,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13501,7 +13860,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13514,7 +13873,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -13553,7 +13912,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13565,7 +13924,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13578,7 +13937,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -13626,7 +13985,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13638,7 +13997,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13651,7 +14010,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -13672,7 +14031,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13684,7 +14043,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13697,7 +14056,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -13717,7 +14076,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13729,7 +14088,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13742,7 +14101,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -13761,7 +14120,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13773,7 +14132,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13786,7 +14145,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -13802,7 +14161,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13814,7 +14173,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13827,7 +14186,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Create) GetObject() *Object {
@@ -13873,7 +14232,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13885,7 +14244,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13898,7 +14257,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *By) GetUser() string {
@@ -13976,7 +14335,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13988,7 +14347,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14001,7 +14360,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Function) GetName() string {
@@ -14109,7 +14468,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14121,7 +14480,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14134,7 +14493,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Parameter) GetName() string {
@@ -14195,7 +14554,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14207,7 +14566,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14220,7 +14579,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Update) GetKind() Kind {
@@ -14328,7 +14687,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14340,7 +14699,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14353,7 +14712,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -14404,7 +14763,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14416,7 +14775,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14429,7 +14788,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -14464,7 +14823,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14476,7 +14835,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14489,7 +14848,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -14523,7 +14882,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14535,7 +14894,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14548,7 +14907,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -14617,7 +14976,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14629,7 +14988,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14642,7 +15001,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -14708,7 +15067,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14720,7 +15079,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14733,7 +15092,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -14775,7 +15134,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14787,7 +15146,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14800,7 +15159,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -14830,7 +15189,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14842,7 +15201,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14855,7 +15214,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -14901,7 +15260,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14913,7 +15272,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14926,7 +15285,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -14981,7 +15340,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14993,7 +15352,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15006,7 +15365,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -15028,7 +15387,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15040,7 +15399,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15053,7 +15412,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -15087,7 +15446,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15099,7 +15458,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15112,7 +15471,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -15133,7 +15492,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15145,7 +15504,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15158,7 +15517,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -15195,7 +15554,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15207,7 +15566,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15220,7 +15579,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -15255,7 +15614,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15267,7 +15626,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15280,7 +15639,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -15309,7 +15668,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15321,7 +15680,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15334,7 +15693,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -15362,7 +15721,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15374,7 +15733,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15387,7 +15746,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Point) GetX() int32 {
@@ -15419,7 +15778,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15431,7 +15790,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15444,7 +15803,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -15525,7 +15884,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15537,7 +15896,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15550,7 +15909,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Report) GetNode() string {
@@ -15616,7 +15975,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15628,7 +15987,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15641,7 +16000,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -15749,7 +16108,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15761,7 +16120,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15774,7 +16133,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -15823,7 +16182,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15835,7 +16194,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15848,7 +16207,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -15869,7 +16228,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15881,7 +16240,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15894,7 +16253,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -15914,7 +16273,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15926,7 +16285,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15939,7 +16298,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -15963,7 +16322,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15975,7 +16334,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15988,7 +16347,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Replica) GetNode() string {
@@ -16039,7 +16398,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16051,7 +16410,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16064,7 +16423,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -16121,7 +16480,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16133,7 +16492,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16146,7 +16505,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -16230,7 +16589,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16242,7 +16601,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16255,7 +16614,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Location) GetPath() string {
@@ -16309,7 +16668,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16321,7 +16680,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16334,7 +16693,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -16515,7 +16874,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16527,7 +16886,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16540,7 +16899,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -16560,7 +16919,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16572,7 +16931,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16585,7 +16944,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -16608,7 +16967,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16620,7 +16979,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16633,7 +16992,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -16683,7 +17042,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16695,7 +17054,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16708,7 +17067,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -16750,7 +17109,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16762,7 +17121,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16775,7 +17134,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -16803,7 +17162,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16815,7 +17174,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16828,7 +17187,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Completed) GetStale() bool {
@@ -16864,7 +17223,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16876,7 +17235,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16889,7 +17248,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -16937,7 +17296,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16949,7 +17308,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16962,7 +17321,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -17064,7 +17423,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17076,7 +17435,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17089,7 +17448,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Start) GetSession() string {
@@ -17392,7 +17751,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17404,7 +17763,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17417,7 +17776,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -17455,7 +17814,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17467,7 +17826,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17480,7 +17839,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Abort) GetSession() string {
@@ -17531,7 +17890,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17543,7 +17902,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17556,7 +17915,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -17604,7 +17963,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17616,7 +17975,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17629,7 +17988,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -17699,7 +18058,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17711,7 +18070,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17724,7 +18083,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -17762,7 +18121,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17774,7 +18133,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17787,7 +18146,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -17820,7 +18179,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17832,7 +18191,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17845,7 +18204,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -17866,7 +18225,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17878,7 +18237,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17891,7 +18250,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -17919,7 +18278,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17931,7 +18290,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17944,7 +18303,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -17974,7 +18333,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17986,7 +18345,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17999,7 +18358,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -18031,7 +18390,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18043,7 +18402,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18056,7 +18415,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *MapInfo) GetName() string {
@@ -18103,7 +18462,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18115,7 +18474,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18128,7 +18487,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *MapRange) GetMap() string {
@@ -18193,7 +18552,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18205,7 +18564,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18218,7 +18577,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -18245,7 +18604,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18257,7 +18616,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18270,7 +18629,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -18290,7 +18649,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18302,7 +18661,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18315,7 +18674,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -18335,7 +18694,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18347,7 +18706,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18360,7 +18719,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -18379,7 +18738,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18391,7 +18750,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18404,7 +18763,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -18417,7 +18776,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18429,7 +18788,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18442,7 +18801,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -18471,7 +18830,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18483,7 +18842,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18496,7 +18855,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -18554,7 +18913,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18566,7 +18925,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18579,7 +18938,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *AppSocket) GetName() string {
@@ -18613,7 +18972,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18625,7 +18984,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18638,7 +18997,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -18682,7 +19041,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18694,7 +19053,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18707,7 +19066,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -18756,7 +19115,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18768,7 +19127,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18781,7 +19140,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -18858,7 +19217,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18870,7 +19229,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18883,7 +19242,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -18912,7 +19271,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18924,7 +19283,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18937,7 +19296,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -18957,7 +19316,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18969,7 +19328,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18982,7 +19341,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -19005,7 +19364,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19017,7 +19376,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19030,7 +19389,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -19073,7 +19432,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19085,7 +19444,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19098,7 +19457,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -19160,7 +19519,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xd4\x16\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xde\x17\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -19256,7 +19615,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bprogress\x18p \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12$\n" +
 	"\rhas_artifacts\x18\xdd\x01 \x01(\bR\fhasArtifacts\x12&\n" +
-	"\x0eretained_bytes\x18\xde\x01 \x01(\x04R\rretainedBytes\x12+\n" +
+	"\x0eretained_bytes\x18\xde\x01 \x01(\x04R\rretainedBytes\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x1c\n" +
+	"\tlimit_key\x18\xe5\x05 \x01(\tR\blimitKey\x12 \n" +
+	"\vlimit_queue\x18\xe6\x05 \x01(\x04R\n" +
+	"limitQueue\x12$\n" +
+	"\rlimit_attempt\x18\xe7\x05 \x01(\rR\flimitAttempt\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1b\n" +
 	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12\x1e\n" +
 	"\n" +
@@ -19304,12 +19668,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"supervised\x18\x82\x01 \x01(\bR\n" +
 	"supervised\x125\n" +
 	"\tinherited\x18\x83\x01 \x01(\v2\x16.flow.v1.InheritedCodeR\tinherited\x12+\n" +
-	"\aclosure\x18\x8c\x01 \x01(\v2\x10.flow.v1.ClosureR\aclosure\"X\n" +
+	"\aclosure\x18\x8c\x01 \x01(\v2\x10.flow.v1.ClosureR\aclosure\"|\n" +
 	"\aClosure\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\rR\x03tag\x12\x13\n" +
-	"\x04tags\x18\xd0\x05 \x03(\tR\x04tags\"E\n" +
+	"\x04tags\x18\xd0\x05 \x03(\tR\x04tags\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\"E\n" +
 	"\rInheritedCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\"x\n" +
@@ -19761,7 +20126,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xaf\t\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xd3\t\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -19800,7 +20165,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04kind\x18P \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12%\n" +
 	"\x04keys\x18Q \x01(\v2\x11.flow.v1.KeyRulesR\x04keys\x12\x16\n" +
 	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
-	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x17\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x17\n" +
 	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused\x12\x15\n" +
 	"\x05alone\x18\xf4\x03 \x01(\bR\x05alone\x12\x1d\n" +
 	"\tabandoned\x18\x92\x04 \x01(\tR\tabandoned:\f\x8a\xb5\x18\b\b\n" +
@@ -20047,7 +20413,36 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aindexes\x18\x02 \x03(\v2\x16.flow.v1.DeclaredIndexR\aindexes:\f\x8a\xb5\x18\b\bV\x10\x01\x18\x00 \x01\"X\n" +
 	"\fPruneIndexes\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"O\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"\xe1\x01\n" +
+	"\rDeclaredLimit\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
+	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\x12\x1d\n" +
+	"\n" +
+	"rate_limit\x18\x03 \x01(\tR\trateLimit\x12\x17\n" +
+	"\aper_tag\x18\x04 \x01(\tR\x06perTag\x12'\n" +
+	"\x0fkey_concurrency\x18\x05 \x01(\x05R\x0ekeyConcurrency\x12\x19\n" +
+	"\bkey_rate\x18\x06 \x01(\tR\akeyRate\x12\x1e\n" +
+	"\n" +
+	"undeclared\x18\a \x01(\bR\n" +
+	"undeclared\"m\n" +
+	"\x0fConfigureLimits\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12.\n" +
+	"\x06limits\x18\x02 \x03(\v2\x16.flow.v1.DeclaredLimitR\x06limits:\f\x8a\xb5\x18\b\bP\x10\x01\x18\x00 \x01\"\x85\x02\n" +
+	"\rOverrideLimit\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
+	"\x03key\x18\x03 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x14\n" +
+	"\x05clear\x18\x04 \x01(\bR\x05clear\x12%\n" +
+	"\vconcurrency\x18\x05 \x01(\x05H\x01R\vconcurrency\x88\x01\x01\x12\x17\n" +
+	"\x04rate\x18\x06 \x01(\tH\x02R\x04rate\x88\x01\x01\x12\x1b\n" +
+	"\x06paused\x18\a \x01(\bH\x03R\x06paused\x88\x01\x01:\f\x8a\xb5\x18\b\bO\x10\x01\x18\x00 \x01B\x06\n" +
+	"\x04_keyB\x0e\n" +
+	"\f_concurrencyB\a\n" +
+	"\x05_rateB\t\n" +
+	"\a_paused\"W\n" +
+	"\vPruneLimits\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1b\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xbb\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\x93\a\n" +
@@ -20090,7 +20485,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x03R\x05after\x12\x14\n" +
 	"\x05every\x18\x03 \x01(\x03R\x05every\x12\x16\n" +
-	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xd1\x05\n" +
+	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xf5\x05\n" +
 	"\aRequest\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.flow.v1.RequestKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
@@ -20112,7 +20507,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05event\x18\x96\x01 \x01(\tR\x05event\x12\x13\n" +
 	"\x04path\x18\x97\x01 \x01(\tR\x04path\x12\x1e\n" +
 	"\arefusal\x18\x98\x01 \x01(\tH\x00R\arefusal\x88\x01\x01\x12\x1c\n" +
-	"\tany_owner\x18\x99\x01 \x01(\bR\banyOwner\x12\x16\n" +
+	"\tany_owner\x18\x99\x01 \x01(\bR\banyOwner\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x16\n" +
 	"\x06socket\x18\x14 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x15 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x16 \x01(\rR\tpartition\x12,\n" +
@@ -20793,7 +21189,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"\x06FAILED\x10\x06\x12\r\n" +
 	"\tCANCELLED\x10\a\x12\v\n" +
-	"\aEXPIRED\x10\b*\x80\x01\n" +
+	"\aEXPIRED\x10\b*\x90\x01\n" +
 	"\x04Hold\x12\r\n" +
 	"\tHOLD_NONE\x10\x00\x12\x10\n" +
 	"\fHOLD_DELAYED\x10\x01\x12\x11\n" +
@@ -20801,7 +21197,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0eHOLD_SUSPENDED\x10\x03\x12\x10\n" +
 	"\fHOLD_STALLED\x10\x04\x12\f\n" +
 	"\bHOLD_ASK\x10\x05\x12\x10\n" +
-	"\fHOLD_VERSION\x10\x06*b\n" +
+	"\fHOLD_VERSION\x10\x06\x12\x0e\n" +
+	"\n" +
+	"HOLD_LIMIT\x10\a*b\n" +
 	"\fArrivalState\x12\x13\n" +
 	"\x0fARRIVAL_WAITING\x10\x00\x12\x14\n" +
 	"\x10ARRIVAL_CONSUMED\x10\x01\x12\x10\n" +
@@ -20912,7 +21310,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 212)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 216)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -21026,131 +21424,135 @@ var file_messages_commands_proto_goTypes = []any{
 	(*DeclaredIndex)(nil),       // 109: flow.v1.DeclaredIndex
 	(*ConfigureIndexes)(nil),    // 110: flow.v1.ConfigureIndexes
 	(*PruneIndexes)(nil),        // 111: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 112: flow.v1.RemoveClass
-	(*Changes)(nil),             // 113: flow.v1.Changes
-	(*AskReply)(nil),            // 114: flow.v1.AskReply
-	(*JournalRef)(nil),          // 115: flow.v1.JournalRef
-	(*Reminder)(nil),            // 116: flow.v1.Reminder
-	(*Request)(nil),             // 117: flow.v1.Request
-	(*SendCall)(nil),            // 118: flow.v1.SendCall
-	(*AppendItems)(nil),         // 119: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 120: flow.v1.TurnInput
-	(*Turn)(nil),                // 121: flow.v1.Turn
-	(*TurnStart)(nil),           // 122: flow.v1.TurnStart
-	(*StepStart)(nil),           // 123: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 124: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 125: flow.v1.Orphan
-	(*RerunCall)(nil),           // 126: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 127: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 128: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 129: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 130: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 131: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 132: flow.v1.RetryNow
-	(*Resolution)(nil),          // 133: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 134: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 135: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 136: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 137: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 138: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 139: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 140: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 141: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 142: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 143: flow.v1.Found
-	(*NodeInfo)(nil),            // 144: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 145: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 146: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 147: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 148: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 149: flow.v1.EndRepair
-	(*SetForming)(nil),          // 150: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 151: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 152: flow.v1.Rebalance
-	(*Create)(nil),              // 153: flow.v1.Create
-	(*By)(nil),                  // 154: flow.v1.By
-	(*Function)(nil),            // 155: flow.v1.Function
-	(*Parameter)(nil),           // 156: flow.v1.Parameter
-	(*Update)(nil),              // 157: flow.v1.Update
-	(*Delete)(nil),              // 158: flow.v1.Delete
-	(*StoreCommit)(nil),         // 159: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 160: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 161: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 162: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 163: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 164: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 165: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 166: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 167: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 168: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 169: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 170: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 171: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 172: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 173: flow.v1.SocketPlace
-	(*Point)(nil),               // 174: flow.v1.Point
-	(*ModelChange)(nil),         // 175: flow.v1.ModelChange
-	(*Report)(nil),              // 176: flow.v1.Report
-	(*DeploymentReport)(nil),    // 177: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 178: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 179: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 180: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 181: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 182: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 183: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 184: flow.v1.ErrorInfo
-	(*Location)(nil),            // 185: flow.v1.Location
-	(*Reply)(nil),               // 186: flow.v1.Reply
-	(*Replies)(nil),             // 187: flow.v1.Replies
-	(*ChunkPut)(nil),            // 188: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 189: flow.v1.Enqueued
-	(*Changed)(nil),             // 190: flow.v1.Changed
-	(*Deliveries)(nil),          // 191: flow.v1.Deliveries
-	(*Completed)(nil),           // 192: flow.v1.Completed
-	(*CallReply)(nil),           // 193: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 194: flow.v1.DeadLetter
-	(*Start)(nil),               // 195: flow.v1.Start
-	(*Spacing)(nil),             // 196: flow.v1.Spacing
-	(*Abort)(nil),               // 197: flow.v1.Abort
-	(*ImportActors)(nil),        // 198: flow.v1.ImportActors
-	(*ActorData)(nil),           // 199: flow.v1.ActorData
-	(*DueReminder)(nil),         // 200: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 201: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 202: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 203: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 204: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 205: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 206: flow.v1.MapInfo
-	(*MapRange)(nil),            // 207: flow.v1.MapRange
-	(*MapPage)(nil),             // 208: flow.v1.MapPage
-	(*Notified)(nil),            // 209: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 210: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 211: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 212: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 213: flow.v1.Ended
-	(*Manifest)(nil),            // 214: flow.v1.Manifest
-	(*AppSocket)(nil),           // 215: flow.v1.AppSocket
-	(*Progress)(nil),            // 216: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 217: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 218: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 219: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 220: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 221: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 222: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 223: flow.v1.LeaseBlobs
-	nil,                         // 224: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 225: flow.v1.FunctionKind
-	(*Code)(nil),                // 226: flow.v1.Code
-	(*ExternalCode)(nil),        // 227: flow.v1.ExternalCode
-	(*Object)(nil),              // 228: flow.v1.Object
-	(*Setting)(nil),             // 229: flow.v1.Setting
-	(*Webhook)(nil),             // 230: flow.v1.Webhook
-	(ArgumentKind)(0),           // 231: flow.v1.ArgumentKind
-	(Kind)(0),                   // 232: flow.v1.Kind
-	(*StoredCommit)(nil),        // 233: flow.v1.StoredCommit
-	(*Socket)(nil),              // 234: flow.v1.Socket
-	(*BuildProblem)(nil),        // 235: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 236: flow.v1.BackupStatus
+	(*DeclaredLimit)(nil),       // 112: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 113: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 114: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 115: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 116: flow.v1.RemoveClass
+	(*Changes)(nil),             // 117: flow.v1.Changes
+	(*AskReply)(nil),            // 118: flow.v1.AskReply
+	(*JournalRef)(nil),          // 119: flow.v1.JournalRef
+	(*Reminder)(nil),            // 120: flow.v1.Reminder
+	(*Request)(nil),             // 121: flow.v1.Request
+	(*SendCall)(nil),            // 122: flow.v1.SendCall
+	(*AppendItems)(nil),         // 123: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 124: flow.v1.TurnInput
+	(*Turn)(nil),                // 125: flow.v1.Turn
+	(*TurnStart)(nil),           // 126: flow.v1.TurnStart
+	(*StepStart)(nil),           // 127: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 128: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 129: flow.v1.Orphan
+	(*RerunCall)(nil),           // 130: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 131: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 132: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 133: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 134: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 135: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 136: flow.v1.RetryNow
+	(*Resolution)(nil),          // 137: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 138: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 139: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 140: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 141: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 142: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 143: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 144: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 145: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 146: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 147: flow.v1.Found
+	(*NodeInfo)(nil),            // 148: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 149: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 150: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 151: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 152: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 153: flow.v1.EndRepair
+	(*SetForming)(nil),          // 154: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 155: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 156: flow.v1.Rebalance
+	(*Create)(nil),              // 157: flow.v1.Create
+	(*By)(nil),                  // 158: flow.v1.By
+	(*Function)(nil),            // 159: flow.v1.Function
+	(*Parameter)(nil),           // 160: flow.v1.Parameter
+	(*Update)(nil),              // 161: flow.v1.Update
+	(*Delete)(nil),              // 162: flow.v1.Delete
+	(*StoreCommit)(nil),         // 163: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 164: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 165: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 166: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 167: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 168: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 169: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 170: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 171: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 172: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 173: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 174: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 175: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 176: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 177: flow.v1.SocketPlace
+	(*Point)(nil),               // 178: flow.v1.Point
+	(*ModelChange)(nil),         // 179: flow.v1.ModelChange
+	(*Report)(nil),              // 180: flow.v1.Report
+	(*DeploymentReport)(nil),    // 181: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 182: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 183: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 184: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 185: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 186: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 187: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 188: flow.v1.ErrorInfo
+	(*Location)(nil),            // 189: flow.v1.Location
+	(*Reply)(nil),               // 190: flow.v1.Reply
+	(*Replies)(nil),             // 191: flow.v1.Replies
+	(*ChunkPut)(nil),            // 192: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 193: flow.v1.Enqueued
+	(*Changed)(nil),             // 194: flow.v1.Changed
+	(*Deliveries)(nil),          // 195: flow.v1.Deliveries
+	(*Completed)(nil),           // 196: flow.v1.Completed
+	(*CallReply)(nil),           // 197: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 198: flow.v1.DeadLetter
+	(*Start)(nil),               // 199: flow.v1.Start
+	(*Spacing)(nil),             // 200: flow.v1.Spacing
+	(*Abort)(nil),               // 201: flow.v1.Abort
+	(*ImportActors)(nil),        // 202: flow.v1.ImportActors
+	(*ActorData)(nil),           // 203: flow.v1.ActorData
+	(*DueReminder)(nil),         // 204: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 205: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 206: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 207: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 208: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 209: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 210: flow.v1.MapInfo
+	(*MapRange)(nil),            // 211: flow.v1.MapRange
+	(*MapPage)(nil),             // 212: flow.v1.MapPage
+	(*Notified)(nil),            // 213: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 214: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 215: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 216: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 217: flow.v1.Ended
+	(*Manifest)(nil),            // 218: flow.v1.Manifest
+	(*AppSocket)(nil),           // 219: flow.v1.AppSocket
+	(*Progress)(nil),            // 220: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 221: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 222: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 223: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 224: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 225: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 226: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 227: flow.v1.LeaseBlobs
+	nil,                         // 228: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 229: flow.v1.FunctionKind
+	(*Code)(nil),                // 230: flow.v1.Code
+	(*ExternalCode)(nil),        // 231: flow.v1.ExternalCode
+	(*Object)(nil),              // 232: flow.v1.Object
+	(*Setting)(nil),             // 233: flow.v1.Setting
+	(*Webhook)(nil),             // 234: flow.v1.Webhook
+	(ArgumentKind)(0),           // 235: flow.v1.ArgumentKind
+	(Kind)(0),                   // 236: flow.v1.Kind
+	(*StoredCommit)(nil),        // 237: flow.v1.StoredCommit
+	(*Socket)(nil),              // 238: flow.v1.Socket
+	(*BuildProblem)(nil),        // 239: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 240: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -21164,9 +21566,9 @@ var file_messages_commands_proto_depIdxs = []int32{
 	24,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	42,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	225, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	229, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	15,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
-	216, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	220, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	23,  // 14: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	23,  // 16: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
@@ -21217,22 +21619,22 @@ var file_messages_commands_proto_depIdxs = []int32{
 	6,   // 61: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	15,  // 62: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 63: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	113, // 64: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	117, // 64: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	64,  // 65: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	216, // 66: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	220, // 66: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	63,  // 67: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	226, // 68: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	230, // 68: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	74,  // 69: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	72,  // 70: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	73,  // 71: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	73,  // 72: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	226, // 73: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	230, // 73: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	92,  // 74: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	93,  // 75: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	156, // 76: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	160, // 76: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	91,  // 77: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	79,  // 78: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	225, // 79: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	229, // 79: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	106, // 80: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	79,  // 81: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	81,  // 82: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -21243,7 +21645,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	87,  // 87: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	84,  // 88: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	83,  // 89: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	184, // 90: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	188, // 90: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	96,  // 91: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	99,  // 92: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	26,  // 93: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -21252,146 +21654,148 @@ var file_messages_commands_proto_depIdxs = []int32{
 	99,  // 96: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
 	104, // 97: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	109, // 98: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	154, // 99: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	117, // 100: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	116, // 101: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	204, // 102: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	24,  // 103: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 104: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	115, // 105: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	115, // 106: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	115, // 107: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	114, // 108: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	52,  // 109: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	15,  // 110: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 111: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 112: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	23,  // 113: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 114: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	26,  // 115: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	19,  // 116: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 117: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 118: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 119: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	120, // 120: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	117, // 121: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	52,  // 122: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	121, // 123: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	121, // 124: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	123, // 125: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	225, // 126: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	124, // 127: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	18,  // 128: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	26,  // 129: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	130, // 130: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 131: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	128, // 132: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	138, // 133: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	154, // 134: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	144, // 135: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	224, // 136: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	227, // 137: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	227, // 138: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	144, // 139: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	228, // 140: flow.v1.Create.object:type_name -> flow.v1.Object
-	155, // 141: flow.v1.Create.functions:type_name -> flow.v1.Function
-	215, // 142: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	154, // 143: flow.v1.Create.by:type_name -> flow.v1.By
-	156, // 144: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	225, // 145: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	229, // 146: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	230, // 147: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	231, // 148: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	232, // 149: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	228, // 150: flow.v1.Update.object:type_name -> flow.v1.Object
-	155, // 151: flow.v1.Update.functions:type_name -> flow.v1.Function
-	215, // 152: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	154, // 153: flow.v1.Update.by:type_name -> flow.v1.By
-	164, // 154: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	232, // 155: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	154, // 156: flow.v1.Delete.by:type_name -> flow.v1.By
-	233, // 157: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	154, // 158: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	154, // 159: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	154, // 160: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	232, // 161: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	203, // 162: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	154, // 163: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	184, // 164: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	234, // 165: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	234, // 166: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	164, // 167: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	154, // 168: flow.v1.Rollback.by:type_name -> flow.v1.By
-	154, // 169: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	170, // 170: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	175, // 171: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	154, // 172: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	173, // 173: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	174, // 174: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	153, // 175: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	157, // 176: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	158, // 177: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	177, // 178: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	228, // 179: flow.v1.Report.workers:type_name -> flow.v1.Object
-	214, // 180: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	235, // 181: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	214, // 182: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	182, // 183: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	236, // 184: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	182, // 185: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 186: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	185, // 187: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	184, // 188: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	189, // 189: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	190, // 190: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	192, // 191: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	193, // 192: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	187, // 193: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	188, // 194: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	202, // 195: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	90,  // 196: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	219, // 197: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	186, // 198: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 199: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	228, // 200: flow.v1.Changed.object:type_name -> flow.v1.Object
-	191, // 201: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	228, // 202: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 203: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 204: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	128, // 205: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	131, // 206: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 207: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 208: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 209: flow.v1.Start.again:type_name -> flow.v1.Again
-	226, // 210: flow.v1.Start.code:type_name -> flow.v1.Code
-	225, // 211: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	122, // 212: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	206, // 213: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	18,  // 214: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	196, // 215: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	199, // 216: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	200, // 217: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	204, // 218: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 219: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	201, // 220: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	205, // 221: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	205, // 222: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	80,  // 223: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 224: flow.v1.Ended.call:type_name -> flow.v1.Call
-	155, // 225: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	215, // 226: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	214, // 227: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	234, // 228: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	217, // 229: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	217, // 230: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	218, // 231: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	218, // 232: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	218, // 233: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	234, // [234:234] is the sub-list for method output_type
-	234, // [234:234] is the sub-list for method input_type
-	234, // [234:234] is the sub-list for extension type_name
-	234, // [234:234] is the sub-list for extension extendee
-	0,   // [0:234] is the sub-list for field type_name
+	158, // 99: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	112, // 100: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	158, // 101: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	121, // 102: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	120, // 103: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	208, // 104: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	24,  // 105: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 106: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	119, // 107: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	119, // 108: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	119, // 109: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	118, // 110: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	52,  // 111: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	15,  // 112: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 113: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 114: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	23,  // 115: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 116: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	26,  // 117: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	19,  // 118: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 119: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 120: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 121: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	124, // 122: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	121, // 123: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	52,  // 124: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	125, // 125: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	125, // 126: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	127, // 127: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	229, // 128: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	128, // 129: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	18,  // 130: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	26,  // 131: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	134, // 132: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 133: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	132, // 134: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	142, // 135: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	158, // 136: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	148, // 137: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	228, // 138: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	231, // 139: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	231, // 140: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	148, // 141: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	232, // 142: flow.v1.Create.object:type_name -> flow.v1.Object
+	159, // 143: flow.v1.Create.functions:type_name -> flow.v1.Function
+	219, // 144: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	158, // 145: flow.v1.Create.by:type_name -> flow.v1.By
+	160, // 146: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	229, // 147: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	233, // 148: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	234, // 149: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	235, // 150: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	236, // 151: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	232, // 152: flow.v1.Update.object:type_name -> flow.v1.Object
+	159, // 153: flow.v1.Update.functions:type_name -> flow.v1.Function
+	219, // 154: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	158, // 155: flow.v1.Update.by:type_name -> flow.v1.By
+	168, // 156: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	236, // 157: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	158, // 158: flow.v1.Delete.by:type_name -> flow.v1.By
+	237, // 159: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	158, // 160: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	158, // 161: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	158, // 162: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	236, // 163: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	207, // 164: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	158, // 165: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	188, // 166: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	238, // 167: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	238, // 168: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	168, // 169: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	158, // 170: flow.v1.Rollback.by:type_name -> flow.v1.By
+	158, // 171: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	174, // 172: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	179, // 173: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	158, // 174: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	177, // 175: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	178, // 176: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	157, // 177: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	161, // 178: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	162, // 179: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	181, // 180: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	232, // 181: flow.v1.Report.workers:type_name -> flow.v1.Object
+	218, // 182: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	239, // 183: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	218, // 184: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	186, // 185: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	240, // 186: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	186, // 187: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 188: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	189, // 189: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	188, // 190: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	193, // 191: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	194, // 192: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	196, // 193: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	197, // 194: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	191, // 195: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	192, // 196: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	206, // 197: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	90,  // 198: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	223, // 199: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	190, // 200: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 201: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	232, // 202: flow.v1.Changed.object:type_name -> flow.v1.Object
+	195, // 203: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	232, // 204: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 205: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 206: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	132, // 207: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	135, // 208: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 209: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 210: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 211: flow.v1.Start.again:type_name -> flow.v1.Again
+	230, // 212: flow.v1.Start.code:type_name -> flow.v1.Code
+	229, // 213: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	126, // 214: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	210, // 215: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	18,  // 216: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	200, // 217: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	203, // 218: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	204, // 219: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	208, // 220: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 221: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	205, // 222: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	209, // 223: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	209, // 224: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	80,  // 225: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 226: flow.v1.Ended.call:type_name -> flow.v1.Call
+	159, // 227: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	219, // 228: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	218, // 229: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	238, // 230: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	221, // 231: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	221, // 232: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	222, // 233: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	222, // 234: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	222, // 235: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	236, // [236:236] is the sub-list for method output_type
+	236, // [236:236] is the sub-list for method input_type
+	236, // [236:236] is the sub-list for extension type_name
+	236, // [236:236] is the sub-list for extension extendee
+	0,   // [0:236] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -21413,14 +21817,15 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[101].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[104].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[162].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[108].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[166].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[173].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[177].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -21438,7 +21843,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   212,
+			NumMessages:   216,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

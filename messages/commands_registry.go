@@ -62,6 +62,8 @@ const (
 	CommandFireSchedules       CommandType = 75
 	CommandBackfill            CommandType = 76
 	CommandRetainCode          CommandType = 77
+	CommandOverrideLimit       CommandType = 79
+	CommandConfigureLimits     CommandType = 80
 	CommandResolution          CommandType = 81
 	CommandRetryNow            CommandType = 82
 	CommandRewindCall          CommandType = 83
@@ -104,6 +106,7 @@ const (
 	CommandAbandonSockets      CommandType = 179
 	CommandRecordBackup        CommandType = 180
 	CommandPruneIndexes        CommandType = 186
+	CommandPruneLimits         CommandType = 187
 	CommandBeginErasure        CommandType = 190
 	CommandFinishErasure       CommandType = 191
 	CommandRequestPurge        CommandType = 192
@@ -173,6 +176,8 @@ var commands = [...]description{
 	CommandFireSchedules:       {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandBackfill:            {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandRetainCode:          {make: func() proto.Message { return new(RetainCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandOverrideLimit:       {make: func() proto.Message { return new(OverrideLimit) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandConfigureLimits:     {make: func() proto.Message { return new(ConfigureLimits) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandResolution:          {make: func() proto.Message { return new(Resolution) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRetryNow:            {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRewindCall:          {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -215,6 +220,7 @@ var commands = [...]description{
 	CommandAbandonSockets:      {make: func() proto.Message { return new(AbandonSockets) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRecordBackup:        {make: func() proto.Message { return new(RecordBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandPruneIndexes:        {make: func() proto.Message { return new(PruneIndexes) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandPruneLimits:         {make: func() proto.Message { return new(PruneLimits) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandBeginErasure:        {make: func() proto.Message { return new(BeginErasure) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandFinishErasure:       {make: func() proto.Message { return new(FinishErasure) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRequestPurge:        {make: func() proto.Message { return new(RequestPurge) }, group: CommandGroup_META, brings: false, repeatable: true},
@@ -342,6 +348,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandBackfill, true
 	case *RetainCode:
 		return CommandRetainCode, true
+	case *OverrideLimit:
+		return CommandOverrideLimit, true
+	case *ConfigureLimits:
+		return CommandConfigureLimits, true
 	case *Resolution:
 		return CommandResolution, true
 	case *RetryNow:
@@ -426,6 +436,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRecordBackup, true
 	case *PruneIndexes:
 		return CommandPruneIndexes, true
+	case *PruneLimits:
+		return CommandPruneLimits, true
 	case *BeginErasure:
 		return CommandBeginErasure, true
 	case *FinishErasure:

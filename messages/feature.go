@@ -411,6 +411,8 @@ const (
 	LevelAnswerTypes = 14
 	// LevelChildMetrics is the first level at which partitions store the metrics of a durable function's child calls.
 	LevelChildMetrics = 14
+	// LevelSharedLimits is the first level with limits that functions and steps share.
+	LevelSharedLimits = 14
 	// LevelKeptCopies is the first level at which an erasure's receipt names the servers' copies of old data.
 	LevelKeptCopies = 14
 	// LevelStalls is the first level with snoozes, deadlines, and stalls of calls that are not durable.

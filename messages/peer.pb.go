@@ -268,6 +268,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Journal
 	//	*QueryRequest_Repair
 	//	*QueryRequest_Pins
+	//	*QueryRequest_Limits
 	//	*QueryRequest_Code
 	//	*QueryRequest_ActorData
 	//	*QueryRequest_Erasable
@@ -586,6 +587,15 @@ func (x *QueryRequest) GetPins() *PinsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetLimits() *ListLimitsRequest {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Limits); ok {
+			return x.Limits
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetCode() *CodeQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Code); ok {
@@ -866,6 +876,10 @@ type QueryRequest_Pins struct {
 	Pins *PinsQuery `protobuf:"bytes,84,opt,name=pins,proto3,oneof"`
 }
 
+type QueryRequest_Limits struct {
+	Limits *ListLimitsRequest `protobuf:"bytes,740,opt,name=limits,proto3,oneof"` // processor is an id, or empty for all; from LevelSharedLimits on
+}
+
 type QueryRequest_Code struct {
 	Code *CodeQuery `protobuf:"bytes,450,opt,name=code,proto3,oneof"` // from LevelStoredCode on
 }
@@ -989,6 +1003,8 @@ func (*QueryRequest_Journal) isQueryRequest_Query() {}
 func (*QueryRequest_Repair) isQueryRequest_Query() {}
 
 func (*QueryRequest_Pins) isQueryRequest_Query() {}
+
+func (*QueryRequest_Limits) isQueryRequest_Query() {}
 
 func (*QueryRequest_Code) isQueryRequest_Query() {}
 
@@ -2701,6 +2717,7 @@ type QueryResponse struct {
 	Standings      []*Standing            `protobuf:"bytes,62,rep,name=standings,proto3" json:"standings,omitempty"`
 	Workflow       *WorkflowStanding      `protobuf:"bytes,71,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	Mailboxes      *ListMailboxesResponse `protobuf:"bytes,80,opt,name=mailboxes,proto3" json:"mailboxes,omitempty"`
+	Limits         *ListLimitsResponse    `protobuf:"bytes,740,opt,name=limits,proto3" json:"limits,omitempty"`
 	Actors         *ListActorsResponse    `protobuf:"bytes,81,opt,name=actors,proto3" json:"actors,omitempty"`
 	Items          *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
 	Journal        *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
@@ -2887,6 +2904,13 @@ func (x *QueryResponse) GetWorkflow() *WorkflowStanding {
 func (x *QueryResponse) GetMailboxes() *ListMailboxesResponse {
 	if x != nil {
 		return x.Mailboxes
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetLimits() *ListLimitsResponse {
+	if x != nil {
+		return x.Limits
 	}
 	return nil
 }
@@ -3378,20 +3402,23 @@ func (x *ErasablePage) GetBlocks() []uint64 {
 
 // Erasable describes a call or an arrival without its values.
 type Erasable struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Tracking      []byte                 `protobuf:"bytes,2,opt,name=tracking,proto3" json:"tracking,omitempty"`
-	Parents       [][]byte               `protobuf:"bytes,3,rep,name=parents,proto3" json:"parents,omitempty"`
-	Redriven      []byte                 `protobuf:"bytes,4,opt,name=redriven,proto3" json:"redriven,omitempty"`                 // of an arrival: the ID of its redrive, if there is one
-	NeededBy      []byte                 `protobuf:"bytes,5,opt,name=needed_by,json=neededBy,proto3" json:"needed_by,omitempty"` // the workflow or durable call of which it is a step
-	Socket        string                 `protobuf:"bytes,6,opt,name=socket,proto3" json:"socket,omitempty"`                     // id
-	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                         // the socket's
-	Key           string                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                           // its mailbox key or actor ID
-	Obstacle      string                 `protobuf:"bytes,9,opt,name=obstacle,proto3" json:"obstacle,omitempty"`                 // why it cannot be erased now; empty if it can
-	Ended         bool                   `protobuf:"varint,10,opt,name=ended,proto3" json:"ended,omitempty"`
-	Sinks         []string               `protobuf:"bytes,11,rep,name=sinks,proto3" json:"sinks,omitempty"` // the IDs of its socket's sinks
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Tracking       []byte                 `protobuf:"bytes,2,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	Parents        [][]byte               `protobuf:"bytes,3,rep,name=parents,proto3" json:"parents,omitempty"`
+	Redriven       []byte                 `protobuf:"bytes,4,opt,name=redriven,proto3" json:"redriven,omitempty"`                 // of an arrival: the ID of its redrive, if there is one
+	NeededBy       []byte                 `protobuf:"bytes,5,opt,name=needed_by,json=neededBy,proto3" json:"needed_by,omitempty"` // the workflow or durable call of which it is a step
+	Socket         string                 `protobuf:"bytes,6,opt,name=socket,proto3" json:"socket,omitempty"`                     // id
+	Name           string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                         // the socket's
+	Key            string                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                           // its mailbox key or actor ID
+	Obstacle       string                 `protobuf:"bytes,9,opt,name=obstacle,proto3" json:"obstacle,omitempty"`                 // why it cannot be erased now; empty if it can
+	Ended          bool                   `protobuf:"varint,10,opt,name=ended,proto3" json:"ended,omitempty"`
+	Sinks          []string               `protobuf:"bytes,11,rep,name=sinks,proto3" json:"sinks,omitempty"`                                 // the IDs of its socket's sinks
+	SharedLimit    string                 `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"` // as in Call
+	LimitKey       string                 `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
+	LimitProcessor string                 `protobuf:"bytes,742,opt,name=limit_processor,json=limitProcessor,proto3" json:"limit_processor,omitempty"` // the ID of the processor that has the limit
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Erasable) Reset() {
@@ -3499,6 +3526,27 @@ func (x *Erasable) GetSinks() []string {
 		return x.Sinks
 	}
 	return nil
+}
+
+func (x *Erasable) GetSharedLimit() string {
+	if x != nil {
+		return x.SharedLimit
+	}
+	return ""
+}
+
+func (x *Erasable) GetLimitKey() string {
+	if x != nil {
+		return x.LimitKey
+	}
+	return ""
+}
+
+func (x *Erasable) GetLimitProcessor() string {
+	if x != nil {
+		return x.LimitProcessor
+	}
+	return ""
 }
 
 // ReleaseProgress tracks the cleanup that was pending in a partition when the first query arrived.
@@ -8845,7 +8893,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb8\x12\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xef\x12\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -8875,7 +8923,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05items\x18R \x01(\v2\x15.flow.v1.ItemsRequestH\x00R\x05items\x126\n" +
 	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12.\n" +
 	"\x06repair\x18\xe2\x04 \x01(\v2\x13.flow.v1.RepairCallH\x00R\x06repair\x12(\n" +
-	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12)\n" +
+	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x125\n" +
+	"\x06limits\x18\xe4\x05 \x01(\v2\x1a.flow.v1.ListLimitsRequestH\x00R\x06limits\x12)\n" +
 	"\x04code\x18\xc2\x03 \x01(\v2\x12.flow.v1.CodeQueryH\x00R\x04code\x129\n" +
 	"\n" +
 	"actor_data\x18\xea\x03 \x01(\v2\x17.flow.v1.ActorDataQueryH\x00R\tactorData\x125\n" +
@@ -9030,7 +9079,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xb6\x0f\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xec\x0f\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -9050,7 +9099,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\awaiting\x18= \x03(\tR\awaiting\x12/\n" +
 	"\tstandings\x18> \x03(\v2\x11.flow.v1.StandingR\tstandings\x125\n" +
 	"\bworkflow\x18G \x01(\v2\x19.flow.v1.WorkflowStandingR\bworkflow\x12<\n" +
-	"\tmailboxes\x18P \x01(\v2\x1e.flow.v1.ListMailboxesResponseR\tmailboxes\x123\n" +
+	"\tmailboxes\x18P \x01(\v2\x1e.flow.v1.ListMailboxesResponseR\tmailboxes\x124\n" +
+	"\x06limits\x18\xe4\x05 \x01(\v2\x1b.flow.v1.ListLimitsResponseR\x06limits\x123\n" +
 	"\x06actors\x18Q \x01(\v2\x1b.flow.v1.ListActorsResponseR\x06actors\x12,\n" +
 	"\x05items\x18R \x01(\v2\x16.flow.v1.ItemsResponseR\x05items\x12*\n" +
 	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12'\n" +
@@ -9103,7 +9153,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.ErasableR\x05calls\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12\x16\n" +
 	"\x06actors\x18\x03 \x03(\rR\x06actors\x12\x16\n" +
-	"\x06blocks\x18\x04 \x03(\x04R\x06blocks\"\x8f\x02\n" +
+	"\x06blocks\x18\x04 \x03(\x04R\x06blocks\"\xfb\x02\n" +
 	"\bErasable\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1a\n" +
 	"\btracking\x18\x02 \x01(\fR\btracking\x12\x18\n" +
@@ -9116,7 +9166,10 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bobstacle\x18\t \x01(\tR\bobstacle\x12\x14\n" +
 	"\x05ended\x18\n" +
 	" \x01(\bR\x05ended\x12\x14\n" +
-	"\x05sinks\x18\v \x03(\tR\x05sinks\"S\n" +
+	"\x05sinks\x18\v \x03(\tR\x05sinks\x12\"\n" +
+	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x1c\n" +
+	"\tlimit_key\x18\xe5\x05 \x01(\tR\blimitKey\x12(\n" +
+	"\x0flimit_processor\x18\xe6\x05 \x01(\tR\x0elimitProcessor\"S\n" +
 	"\x0fReleaseProgress\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\rR\x05stage\x12\x12\n" +
 	"\x04sent\x18\x02 \x03(\x04R\x04sent\x12\x16\n" +
@@ -9673,49 +9726,51 @@ var file_messages_peer_proto_goTypes = []any{
 	(*ItemsRequest)(nil),            // 123: flow.v1.ItemsRequest
 	(*GetJournalRequest)(nil),       // 124: flow.v1.GetJournalRequest
 	(*RepairCall)(nil),              // 125: flow.v1.RepairCall
-	(*GetDemandRequest)(nil),        // 126: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 127: flow.v1.Sight
-	(CallState)(0),                  // 128: flow.v1.CallState
-	(*Progress)(nil),                // 129: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 130: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 131: flow.v1.DeadLetter
-	(*Call)(nil),                    // 132: flow.v1.Call
-	(*Gate)(nil),                    // 133: flow.v1.Gate
-	(*ScheduleState)(nil),           // 134: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 135: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 136: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 137: flow.v1.Replies
-	(*SinkProgress)(nil),            // 138: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 139: flow.v1.SourceReport
-	(*Pressure)(nil),                // 140: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 141: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 142: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 143: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 144: flow.v1.Journal
-	(*MapPage)(nil),                 // 145: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 146: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 147: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 148: flow.v1.BlobRecords
-	(*Recording)(nil),               // 149: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 150: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 151: flow.v1.EraseActor
-	(*ActorData)(nil),               // 152: flow.v1.ActorData
-	(*Start)(nil),                   // 153: flow.v1.Start
-	(*Enqueue)(nil),                 // 154: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 155: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 156: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 157: flow.v1.Notice
-	(*LogPlace)(nil),                // 158: flow.v1.LogPlace
-	(*Manifest)(nil),                // 159: flow.v1.Manifest
-	(*Code)(nil),                    // 160: flow.v1.Code
-	(*Function)(nil),                // 161: flow.v1.Function
-	(*MapRange)(nil),                // 162: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 163: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 164: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 165: flow.v1.Object
-	(*Repository)(nil),              // 166: flow.v1.Repository
-	(*SetUpload)(nil),               // 167: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 168: flow.v1.BlobRecord
+	(*ListLimitsRequest)(nil),       // 126: flow.v1.ListLimitsRequest
+	(*GetDemandRequest)(nil),        // 127: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 128: flow.v1.Sight
+	(CallState)(0),                  // 129: flow.v1.CallState
+	(*Progress)(nil),                // 130: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 131: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 132: flow.v1.DeadLetter
+	(*Call)(nil),                    // 133: flow.v1.Call
+	(*Gate)(nil),                    // 134: flow.v1.Gate
+	(*ScheduleState)(nil),           // 135: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 136: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 137: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 138: flow.v1.Replies
+	(*SinkProgress)(nil),            // 139: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 140: flow.v1.SourceReport
+	(*Pressure)(nil),                // 141: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 142: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 143: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 144: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 145: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 146: flow.v1.Journal
+	(*MapPage)(nil),                 // 147: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 148: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 149: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 150: flow.v1.BlobRecords
+	(*Recording)(nil),               // 151: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 152: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 153: flow.v1.EraseActor
+	(*ActorData)(nil),               // 154: flow.v1.ActorData
+	(*Start)(nil),                   // 155: flow.v1.Start
+	(*Enqueue)(nil),                 // 156: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 157: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 158: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 159: flow.v1.Notice
+	(*LogPlace)(nil),                // 160: flow.v1.LogPlace
+	(*Manifest)(nil),                // 161: flow.v1.Manifest
+	(*Code)(nil),                    // 162: flow.v1.Code
+	(*Function)(nil),                // 163: flow.v1.Function
+	(*MapRange)(nil),                // 164: flow.v1.MapRange
+	(*ActorFilter)(nil),             // 165: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 166: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 167: flow.v1.Object
+	(*Repository)(nil),              // 168: flow.v1.Repository
+	(*SetUpload)(nil),               // 169: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 170: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
 	117, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
@@ -9746,125 +9801,127 @@ var file_messages_peer_proto_depIdxs = []int32{
 	124, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
 	125, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
 	89,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	86,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
-	33,  // 29: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
-	32,  // 30: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
-	37,  // 31: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	83,  // 32: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	84,  // 33: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	69,  // 34: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	73,  // 35: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	75,  // 36: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 37: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	104, // 38: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	105, // 39: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	92,  // 40: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 41: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	111, // 42: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	90,  // 43: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	126, // 44: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	118, // 45: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	9,   // 46: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	127, // 47: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	114, // 48: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	115, // 49: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	128, // 50: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	129, // 51: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	116, // 52: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 53: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 54: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	130, // 55: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	131, // 56: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	132, // 57: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	38,  // 58: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	39,  // 59: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	133, // 60: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 61: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	134, // 62: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 63: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 64: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	135, // 65: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	136, // 66: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	137, // 67: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	138, // 68: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	139, // 69: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	140, // 70: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 71: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 72: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	141, // 73: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	142, // 74: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	143, // 75: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	144, // 76: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	117, // 77: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	91,  // 78: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	88,  // 79: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	34,  // 80: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
-	35,  // 81: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	37,  // 82: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	145, // 83: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	146, // 84: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	70,  // 85: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	74,  // 86: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	76,  // 87: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 88: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	147, // 89: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	148, // 90: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	106, // 91: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	149, // 92: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	93,  // 93: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	112, // 94: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	150, // 95: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	151, // 96: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	152, // 97: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	36,  // 98: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	132, // 99: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	132, // 100: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	132, // 101: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	153, // 102: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	48,  // 103: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	48,  // 104: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	154, // 105: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	132, // 106: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	55,  // 107: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	155, // 108: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	156, // 109: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	157, // 110: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	71,  // 111: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	72,  // 112: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	72,  // 113: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	158, // 114: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	158, // 115: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	129, // 116: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	159, // 117: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	159, // 118: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	160, // 119: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	161, // 120: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	82,  // 121: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	160, // 122: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	162, // 123: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	163, // 124: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	86,  // 125: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	160, // 126: flow.v1.Pin.code:type_name -> flow.v1.Code
-	164, // 127: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	96,  // 128: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	96,  // 129: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	156, // 130: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	165, // 131: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	166, // 132: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	100, // 133: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	165, // 134: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	99,  // 135: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	165, // 136: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	165, // 137: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	165, // 138: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	167, // 139: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	168, // 140: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 141: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	126, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	86,  // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	33,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
+	32,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
+	37,  // 32: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
+	83,  // 33: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	84,  // 34: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	69,  // 35: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	73,  // 36: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	75,  // 37: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 38: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	104, // 39: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	105, // 40: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	92,  // 41: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 42: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	111, // 43: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	90,  // 44: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	127, // 45: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	118, // 46: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	9,   // 47: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
+	128, // 48: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	114, // 49: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	115, // 50: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	129, // 51: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	130, // 52: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	116, // 53: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 54: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 55: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	131, // 56: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	132, // 57: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	133, // 58: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	38,  // 59: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	39,  // 60: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	134, // 61: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 62: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	135, // 63: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 64: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 65: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	136, // 66: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	137, // 67: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	138, // 68: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	139, // 69: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	140, // 70: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	141, // 71: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 72: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 73: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	142, // 74: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	143, // 75: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	144, // 76: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	145, // 77: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	146, // 78: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	117, // 79: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	91,  // 80: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	88,  // 81: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	34,  // 82: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	35,  // 83: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	37,  // 84: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	147, // 85: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	148, // 86: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	70,  // 87: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	74,  // 88: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	76,  // 89: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 90: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	149, // 91: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	150, // 92: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	106, // 93: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	151, // 94: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	93,  // 95: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	112, // 96: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	152, // 97: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	153, // 98: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	154, // 99: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	36,  // 100: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	133, // 101: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	133, // 102: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	133, // 103: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	155, // 104: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	48,  // 105: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	48,  // 106: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	156, // 107: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	133, // 108: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	55,  // 109: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	157, // 110: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	158, // 111: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	159, // 112: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	71,  // 113: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	72,  // 114: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	72,  // 115: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	160, // 116: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	160, // 117: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	130, // 118: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	161, // 119: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	161, // 120: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	162, // 121: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	163, // 122: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	82,  // 123: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	162, // 124: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	164, // 125: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	165, // 126: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	86,  // 127: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	162, // 128: flow.v1.Pin.code:type_name -> flow.v1.Code
+	166, // 129: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	96,  // 130: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	96,  // 131: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	158, // 132: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	167, // 133: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	168, // 134: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	100, // 135: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	167, // 136: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	99,  // 137: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	167, // 138: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	167, // 139: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	167, // 140: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	169, // 141: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	170, // 142: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 143: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	144, // [144:144] is the sub-list for method output_type
+	144, // [144:144] is the sub-list for method input_type
+	144, // [144:144] is the sub-list for extension type_name
+	144, // [144:144] is the sub-list for extension extendee
+	0,   // [0:144] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -9904,6 +9961,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Journal)(nil),
 		(*QueryRequest_Repair)(nil),
 		(*QueryRequest_Pins)(nil),
+		(*QueryRequest_Limits)(nil),
 		(*QueryRequest_Code)(nil),
 		(*QueryRequest_ActorData)(nil),
 		(*QueryRequest_Erasable)(nil),

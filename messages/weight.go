@@ -49,6 +49,9 @@ func (c *Call) Weight() int {
 	if c.DeadlineAt != 0 || c.Stalls != 0 || c.Snoozes != 0 {
 		n += 48 + len(c.ResolveKey)
 	}
+	if c.SharedLimit != "" || c.LimitKey != "" {
+		n += 4*field + len(c.SharedLimit) + len(c.LimitKey)
+	}
 	for _, node := range c.UnpreparedOn {
 		n += field + len(node)
 	}

@@ -35,6 +35,8 @@ const (
 	WorkflowsName = "flow.v1.Workflows"
 	// MailboxesName is the fully-qualified name of the Mailboxes service.
 	MailboxesName = "flow.v1.Mailboxes"
+	// LimitsName is the fully-qualified name of the Limits service.
+	LimitsName = "flow.v1.Limits"
 	// ActorsName is the fully-qualified name of the Actors service.
 	ActorsName = "flow.v1.Actors"
 	// JournalsName is the fully-qualified name of the Journals service.
@@ -252,6 +254,12 @@ const (
 	MailboxesListProcedure = "/flow.v1.Mailboxes/List"
 	// MailboxesUpdateProcedure is the fully-qualified name of the Mailboxes's Update RPC.
 	MailboxesUpdateProcedure = "/flow.v1.Mailboxes/Update"
+	// LimitsListProcedure is the fully-qualified name of the Limits's List RPC.
+	LimitsListProcedure = "/flow.v1.Limits/List"
+	// LimitsUpdateProcedure is the fully-qualified name of the Limits's Update RPC.
+	LimitsUpdateProcedure = "/flow.v1.Limits/Update"
+	// LimitsPruneProcedure is the fully-qualified name of the Limits's Prune RPC.
+	LimitsPruneProcedure = "/flow.v1.Limits/Prune"
 	// ActorsListProcedure is the fully-qualified name of the Actors's List RPC.
 	ActorsListProcedure = "/flow.v1.Actors/List"
 	// ActorsFindProcedure is the fully-qualified name of the Actors's Find RPC.
@@ -3282,6 +3290,134 @@ func (UnimplementedMailboxesHandler) List(context.Context, *connect.Request[mess
 
 func (UnimplementedMailboxesHandler) Update(context.Context, *connect.Request[messages.UpdateMailboxRequest]) (*connect.Response[messages.Mailbox], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Mailboxes.Update is not implemented"))
+}
+
+// LimitsClient is a client for the flow.v1.Limits service.
+type LimitsClient interface {
+	// Lists a processor's shared limits, or one limit and its keys.
+	List(context.Context, *connect.Request[messages.ListLimitsRequest]) (*connect.Response[messages.ListLimitsResponse], error)
+	// Overrides, pauses or resumes a limit or one of its keys. Overrides survive deployments.
+	Update(context.Context, *connect.Request[messages.UpdateLimitRequest]) (*connect.Response[messages.LimitUsage], error)
+	// Drops the limits that a processor's code no longer declares.
+	Prune(context.Context, *connect.Request[messages.PruneLimitsRequest]) (*connect.Response[messages.PruneLimitsResponse], error)
+}
+
+// NewLimitsClient constructs a client for the flow.v1.Limits service. By default, it uses the
+// Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewLimitsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) LimitsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	limitsMethods := messages.File_messages_api_proto.Services().ByName("Limits").Methods()
+	return &limitsClient{
+		list: connect.NewClient[messages.ListLimitsRequest, messages.ListLimitsResponse](
+			httpClient,
+			baseURL+LimitsListProcedure,
+			connect.WithSchema(limitsMethods.ByName("List")),
+			connect.WithClientOptions(opts...),
+		),
+		update: connect.NewClient[messages.UpdateLimitRequest, messages.LimitUsage](
+			httpClient,
+			baseURL+LimitsUpdateProcedure,
+			connect.WithSchema(limitsMethods.ByName("Update")),
+			connect.WithClientOptions(opts...),
+		),
+		prune: connect.NewClient[messages.PruneLimitsRequest, messages.PruneLimitsResponse](
+			httpClient,
+			baseURL+LimitsPruneProcedure,
+			connect.WithSchema(limitsMethods.ByName("Prune")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// limitsClient implements LimitsClient.
+type limitsClient struct {
+	list   *connect.Client[messages.ListLimitsRequest, messages.ListLimitsResponse]
+	update *connect.Client[messages.UpdateLimitRequest, messages.LimitUsage]
+	prune  *connect.Client[messages.PruneLimitsRequest, messages.PruneLimitsResponse]
+}
+
+// List calls flow.v1.Limits.List.
+func (c *limitsClient) List(ctx context.Context, req *connect.Request[messages.ListLimitsRequest]) (*connect.Response[messages.ListLimitsResponse], error) {
+	return c.list.CallUnary(ctx, req)
+}
+
+// Update calls flow.v1.Limits.Update.
+func (c *limitsClient) Update(ctx context.Context, req *connect.Request[messages.UpdateLimitRequest]) (*connect.Response[messages.LimitUsage], error) {
+	return c.update.CallUnary(ctx, req)
+}
+
+// Prune calls flow.v1.Limits.Prune.
+func (c *limitsClient) Prune(ctx context.Context, req *connect.Request[messages.PruneLimitsRequest]) (*connect.Response[messages.PruneLimitsResponse], error) {
+	return c.prune.CallUnary(ctx, req)
+}
+
+// LimitsHandler is an implementation of the flow.v1.Limits service.
+type LimitsHandler interface {
+	// Lists a processor's shared limits, or one limit and its keys.
+	List(context.Context, *connect.Request[messages.ListLimitsRequest]) (*connect.Response[messages.ListLimitsResponse], error)
+	// Overrides, pauses or resumes a limit or one of its keys. Overrides survive deployments.
+	Update(context.Context, *connect.Request[messages.UpdateLimitRequest]) (*connect.Response[messages.LimitUsage], error)
+	// Drops the limits that a processor's code no longer declares.
+	Prune(context.Context, *connect.Request[messages.PruneLimitsRequest]) (*connect.Response[messages.PruneLimitsResponse], error)
+}
+
+// NewLimitsHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewLimitsHandler(svc LimitsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	limitsMethods := messages.File_messages_api_proto.Services().ByName("Limits").Methods()
+	limitsListHandler := connect.NewUnaryHandler(
+		LimitsListProcedure,
+		svc.List,
+		connect.WithSchema(limitsMethods.ByName("List")),
+		connect.WithHandlerOptions(opts...),
+	)
+	limitsUpdateHandler := connect.NewUnaryHandler(
+		LimitsUpdateProcedure,
+		svc.Update,
+		connect.WithSchema(limitsMethods.ByName("Update")),
+		connect.WithHandlerOptions(opts...),
+	)
+	limitsPruneHandler := connect.NewUnaryHandler(
+		LimitsPruneProcedure,
+		svc.Prune,
+		connect.WithSchema(limitsMethods.ByName("Prune")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/flow.v1.Limits/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case LimitsListProcedure:
+			limitsListHandler.ServeHTTP(w, r)
+		case LimitsUpdateProcedure:
+			limitsUpdateHandler.ServeHTTP(w, r)
+		case LimitsPruneProcedure:
+			limitsPruneHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedLimitsHandler returns CodeUnimplemented from all methods.
+type UnimplementedLimitsHandler struct{}
+
+func (UnimplementedLimitsHandler) List(context.Context, *connect.Request[messages.ListLimitsRequest]) (*connect.Response[messages.ListLimitsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Limits.List is not implemented"))
+}
+
+func (UnimplementedLimitsHandler) Update(context.Context, *connect.Request[messages.UpdateLimitRequest]) (*connect.Response[messages.LimitUsage], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Limits.Update is not implemented"))
+}
+
+func (UnimplementedLimitsHandler) Prune(context.Context, *connect.Request[messages.PruneLimitsRequest]) (*connect.Response[messages.PruneLimitsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Limits.Prune is not implemented"))
 }
 
 // ActorsClient is a client for the flow.v1.Actors service.

@@ -26,8 +26,11 @@ func Declared(f *messages.Function) (*messages.Socket, []string, error) {
 	if _, err := Indexes(f.GetName(), f.GetKind(), f.GetSettings()); err != nil {
 		return nil, nil, err
 	}
+	if _, err := Limits([]*messages.Function{f}); err != nil {
+		return nil, nil, err
+	}
 	for _, written := range f.GetSettings() {
-		if slices.Contains(notOfSocket, written.Name) || IsOfIndex(written) {
+		if slices.Contains(notOfSocket, written.Name) || isKept(written) {
 			continue
 		}
 		s, value, err := read(f.Name, written)
@@ -81,8 +84,20 @@ func namesInCode() []string {
 	return names
 }
 
+func isKept(s *messages.Setting) bool { return IsOfIndex(s) || s.GetName() == limits }
+
+// Kept returns the settings that stay with a function, because they do not belong to its socket.
+func Kept(settings []*messages.Setting) (kept []*messages.Setting) {
+	for _, s := range settings {
+		if isKept(s) {
+			kept = append(kept, s)
+		}
+	}
+	return kept
+}
+
 // Resolve moves the settings of a manifest's functions, which workers report as text, into the
-// sockets that call those functions. The settings of indexes stay with the functions.
+// sockets that call those functions. The declarations of indexes and limits stay with the functions.
 func Resolve(m *messages.Manifest) error {
 	declared := map[string]*messages.Socket{}
 	for _, f := range m.Functions {
@@ -90,7 +105,7 @@ func Resolve(m *messages.Manifest) error {
 		if err != nil {
 			return err
 		}
-		declared[f.Name], f.Settings = socket, OfIndexes(f.Settings)
+		declared[f.Name], f.Settings = socket, Kept(f.Settings)
 	}
 	for _, s := range m.Sockets {
 		if socket := declared[s.Socket.GetFunction()]; socket != nil && s.Socket != nil {

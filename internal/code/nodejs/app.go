@@ -107,7 +107,7 @@ func (l Language) readApp(ctx context.Context, p *messages.Processor, c build.Ch
 			if err != nil {
 				return err
 			}
-			f.Source, f.Settings = "", setting.OfIndexes(f.Settings)
+			f.Source, f.Settings = "", setting.Kept(f.Settings)
 			manifest.Functions, manifest.Sockets = append(manifest.Functions, f), append(manifest.Sockets, socket)
 		}
 	}

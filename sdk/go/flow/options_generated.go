@@ -85,6 +85,14 @@ func Alone() Option {
 	return Option{"Alone", "alone", true, onTask | onDurable | onMethod | onDurableMethod}
 }
 
+// SharedLimit sets shared_limit: a limit that the code declares, and that this function shares with
+// others. On a durable function, it is the default for steps.
+//
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
+func SharedLimit(value string) Option {
+	return Option{"SharedLimit", "shared_limit", value, onTask | onDurable | onMethod | onDurableMethod}
+}
+
 // Per sets per: group calls by the value of this argument, such as customer or order.customer. The
 // groups take turns, so that one customer's backlog does not block the others.
 //

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
         ratelimit: str | None
         rate: str | None
         alone: bool | None
+        shared_limit: str | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -49,6 +50,7 @@ if TYPE_CHECKING:
         ratelimit: str | None
         rate: str | None
         alone: bool | None
+        shared_limit: str | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -79,6 +81,7 @@ if TYPE_CHECKING:
         rate: str | None
         run_ahead: bool | None
         alone: bool | None
+        shared_limit: str | None
         expire: float | str | timedelta | None
         description: str | None
 
@@ -98,6 +101,7 @@ TASK = {
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
     "alone": "alone",
+    "shared_limit": "shared_limit",
     "per": "per",
     "key_concurrency": "key_concurrency",
     "concurrency": "key_concurrency",
@@ -124,6 +128,7 @@ DURABLE = {
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
     "alone": "alone",
+    "shared_limit": "shared_limit",
     "per": "per",
     "key_concurrency": "key_concurrency",
     "concurrency": "key_concurrency",
@@ -154,6 +159,7 @@ ACTOR = {
     "rate": "rate_limit",
     "run_ahead": "run_ahead",
     "alone": "alone",
+    "shared_limit": "shared_limit",
     "expire": "expire",
     "description": "description",
 }
@@ -170,6 +176,7 @@ FORMS = {
     "rate_limit": "RATE",
     "run_ahead": "SWITCH",
     "alone": "SWITCH",
+    "shared_limit": "TEXT",
     "per": "TEXT",
     "key_concurrency": "NUMBER",
     "key_rate": "RATE",
@@ -199,6 +206,7 @@ LOCAL = {
     "rate_limit": "never",
     "run_ahead": "always",
     "alone": "never",
+    "shared_limit": "always",
     "per": "always",
     "key_concurrency": "in crash tests",
     "key_rate": "never",

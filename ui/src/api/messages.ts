@@ -96,6 +96,9 @@ export interface Methods {
   "Workflows/Convert": { request: ConvertRequest; response: ConvertResponse };
   "Mailboxes/List": { request: ListMailboxesRequest; response: ListMailboxesResponse };
   "Mailboxes/Update": { request: UpdateMailboxRequest; response: Mailbox };
+  "Limits/List": { request: ListLimitsRequest; response: ListLimitsResponse };
+  "Limits/Update": { request: UpdateLimitRequest; response: LimitUsage };
+  "Limits/Prune": { request: PruneLimitsRequest; response: PruneLimitsResponse };
   "Actors/List": { request: ListActorsRequest; response: ListActorsResponse };
   "Actors/Find": { request: FindActorsRequest; response: ListActorsResponse };
   "Actors/PruneIndexes": { request: PruneIndexesRequest; response: PruneIndexesResponse };
@@ -204,6 +207,8 @@ export interface CallInfo {
   notBefore?: string;
   kind?: FunctionKind;
   mailboxKey?: string;
+  sharedLimit?: string;
+  limitKey?: string;
   leader?: string;
   asked?: string;
   items?: string;
@@ -757,6 +762,9 @@ export interface Explanation {
   sinks?: SinkProgress[];
   quota?: string;
   summary?: string;
+  sharedLimit?: string;
+  limitKey?: string;
+  holders?: string[];
 }
 
 export interface SinkProgress {
@@ -1100,6 +1108,7 @@ export interface Socket {
   kind?: FunctionKind;
   keepBytes?: string;
   runAhead?: boolean;
+  sharedLimit?: string;
   callsPaused?: boolean;
   alone?: boolean;
   expected?: boolean;
@@ -2203,6 +2212,7 @@ export interface Request {
   path?: string;
   refusal?: string;
   anyOwner?: boolean;
+  sharedLimit?: string;
   socket?: string;
   name?: string;
   partition?: number;
@@ -2621,6 +2631,80 @@ export interface UpdateMailboxRequest {
   concurrency?: number;
   rate?: string;
   paused?: boolean;
+}
+
+export interface ListLimitsRequest {
+  processor?: string;
+  name?: string;
+  key?: string;
+  rows?: number;
+  pageToken?: string;
+}
+
+export interface ListLimitsResponse {
+  limits?: SharedLimit[];
+  keys?: LimitKey[];
+  nextPageToken?: string;
+}
+
+export interface SharedLimit {
+  processor?: string;
+  name?: string;
+  declared?: DeclaredLimit;
+  usage?: LimitUsage;
+}
+
+export interface DeclaredLimit {
+  name?: string;
+  concurrency?: number;
+  rateLimit?: string;
+  perTag?: string;
+  keyConcurrency?: number;
+  keyRate?: string;
+  undeclared?: boolean;
+}
+
+export interface LimitUsage {
+  running?: string;
+  waiting?: string;
+  concurrency?: number;
+  rate?: string;
+  overridden?: boolean;
+  paused?: boolean;
+  pausedUntil?: string;
+  cause?: string;
+  until?: string;
+  holders?: string[];
+  functions?: LimitFunction[];
+}
+
+export interface LimitFunction {
+  socket?: string;
+  running?: string;
+  waiting?: string;
+}
+
+export interface LimitKey {
+  key?: string;
+  usage?: LimitUsage;
+}
+
+export interface UpdateLimitRequest {
+  processor?: string;
+  name?: string;
+  key?: string;
+  clear?: boolean;
+  concurrency?: number;
+  rate?: string;
+  paused?: boolean;
+}
+
+export interface PruneLimitsRequest {
+  processor?: string;
+}
+
+export interface PruneLimitsResponse {
+  limits?: string[];
 }
 
 export interface ListActorsRequest {
