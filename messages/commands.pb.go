@@ -1273,7 +1273,7 @@ type Call struct {
 	LastError      *Failure               `protobuf:"bytes,702,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`                 // of an open call that has stalled or has a deadline
 	DeadlineAt     int64                  `protobuf:"varint,703,opt,name=deadline_at,json=deadlineAt,proto3" json:"deadline_at,omitempty"`             // microseconds; 0: it has no deadline
 	SharesDeadline bool                   `protobuf:"varint,704,opt,name=shares_deadline,json=sharesDeadline,proto3" json:"shares_deadline,omitempty"` // the timer of its deadline belongs to its block
-	Overdue        bool                   `protobuf:"varint,705,opt,name=overdue,proto3" json:"overdue,omitempty"`                                     // its deadline has cancelled the durable call
+	Overdue        bool                   `protobuf:"varint,705,opt,name=overdue,proto3" json:"overdue,omitempty"`                                     // its deadline has stopped it, or asked its durable function to stop
 	ResolveKey     string                 `protobuf:"bytes,706,opt,name=resolve_key,json=resolveKey,proto3" json:"resolve_key,omitempty"`              // of the Resolution that ended it
 	Paused         bool                   `protobuf:"varint,94,opt,name=paused,proto3" json:"paused,omitempty"`                                        // a user paused the durable call
 	Cause          string                 `protobuf:"bytes,100,opt,name=cause,proto3" json:"cause,omitempty"`                                          // the cause that waiting describes; filled in by reads, never stored
