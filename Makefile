@@ -24,8 +24,13 @@ help:
 
 build: programs bin/sim ## build bin/node, bin/flowcli and bin/sim
 
-.PHONY: programs bin/sim
-programs:
+# The programs embed Babel's parser, which is not committed.
+BABEL = python3 internal/code/nodejs/babel/download.py
+
+.PHONY: babel programs bin/sim
+babel:
+	@$(BABEL)
+programs: babel
 	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
 bin/sim:
 	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/sim
@@ -93,6 +98,7 @@ wheel: ## build the Python wheels into bin/ for `pip install` (needs only python
 
 # The notices include the licenses of the npm packages in the web UI.
 dist: ui/node_modules ## build release archives and wheels into bin/dist (needs npm); PLATFORMS='linux/amd64 darwin/arm64' selects some
+	$(BABEL) --required
 	rm -rf bin/dist
 	$(COMPILE) run ./cmd/dist -out bin/dist -version '$(REVISION)' -time $$(git log -1 --format=%ct) -ldflags '$(LDFLAGS)' $(PLATFORMS)
 
@@ -113,7 +119,7 @@ packages:
 
 # The node that bin/sim runs, and the same node with injectable bugs. Go's cache decides what to compile.
 .PHONY: bin/node.wasm bin/plants.wasm
-bin/node.wasm bin/plants.wasm:
+bin/node.wasm bin/plants.wasm: babel
 	$(COMPILE) run ./sim/build $(if $(findstring plants,$@),-tags plant) -o $@
 
 # Inject each known bug and check that the simulator finds it.

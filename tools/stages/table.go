@@ -113,7 +113,8 @@ var stages = []stage{
 		PATH=$ROOT/bin/env/python/bin:$PATH
 		ruff check -q sdk/python examples/{chat,prices,shop,support}
 		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
-		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
+		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site ../../internal/code/nodejs/babel; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
+		mypy --cache-dir "$LINT_CACHE/babel" --strict internal/code/nodejs/babel/download.py
 		for name in chat prices shop support; do
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
 		done`},

@@ -17,6 +17,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/code/nodejs/babel"
 	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
@@ -82,9 +83,6 @@ func probeNodeJS(ctx context.Context, path string) (build.Interpreter, error) {
 //go:embed functions.cjs
 var nodeFunctionsScript string
 
-//go:embed babel/parser.js
-var babelParser string
-
 //go:embed awaits.cjs
 var nodeAwaitsScript string
 
@@ -122,7 +120,27 @@ func (l Language) read(ctx context.Context, text []byte, arguments ...string) ([
 	return l.Host.Parse(l.Interpreter, text, arguments, func() ([]byte, error) { return l.runParser(ctx, text, arguments) })
 }
 
+// runNPM runs npm outside any build, with the node's own settings and cache.
+func (l Language) runNPM(ctx context.Context, dir string, arguments ...string) error {
+	ctx, cancel := timeout.After(ctx, build.ScriptTimeout)
+	defer cancel()
+	// npm runs the first "node" in PATH, which must not be Flow's program of that name.
+	path := "PATH=" + filepath.Dir(l.Path) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	cmd := exec.CommandContext(ctx, "env", append([]string{path, "npm"}, arguments...)...)
+	build.SetProcessGroup(cmd)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Env, cmd.Stderr = dir, build.Environ(nil), &stderr
+	if err := build.RunGroup(cmd); err != nil {
+		return fmt.Errorf("npm: %w: %.500s", timeout.Explain(ctx, err), strings.TrimSpace(stderr.String()))
+	}
+	return nil
+}
+
 func (l Language) runParser(ctx context.Context, text []byte, arguments []string) ([]byte, error) {
+	babelParser, err := babel.Parser(ctx, l.runNPM)
+	if err != nil {
+		return nil, err
+	}
 	ctx, cancel := timeout.After(ctx, build.ScriptTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, l.Path, append([]string{"--no-warnings", "-e", nodeFunctionsScript, "--"}, arguments...)...)

@@ -31,7 +31,7 @@ func (a Advice) String() string {
 // skipped matches the files that users never see: tests, build tools, dependencies, build output and
 // records of the past.
 var skipped = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|testdata|tests?|__pycache__)$|[_.]test\.\w+$|\.pb\.go$|` +
-	`^(bin|sim|tools|ui/dist|sdk/(conformance|python/build)|cmd/(bench|dist|sim)|docs/(decisions|releases)|internal/(repotest|code/nodejs/babel))$`)
+	`^(bin|sim|tools|ui/dist|sdk/(conformance|python/build)|cmd/(bench|dist|sim)|docs/(decisions|releases)|internal/repotest)$`)
 
 // otherSources lists the extensions of the files that are read line by line.
 var otherSources = []string{".py", ".js", ".cjs", ".mjs", ".ts", ".tsx", ".html", ".proto", ".yml", ".yaml", ".tpl", ".tmpl", ".txt", ".md"}
