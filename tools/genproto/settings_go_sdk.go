@@ -16,6 +16,9 @@ var goParameters = map[string]string{"NUMBER": "n int", "DURATION": "d time.Dura
 // policySettings can also be set for one call or step.
 var policySettings = []string{"retries", "retry_delay", "no_retry", "time_limit", "after_retries", "deadline"}
 
+// limitSettings can also be set for a shared limit.
+var limitSettings = []string{"rate_limit", "key_concurrency", "key_rate"}
+
 // aboutFlags matches the parts of a help text that describe how to type a value.
 var aboutFlags = regexp.MustCompile(`, in seconds or with a unit(, such as \w+)?|comma-separated |, such as ValueError,timeout`)
 
@@ -35,11 +38,16 @@ func (t settingTables) goOptions() ([]byte, error) {
 		add(durable, "onDurable", "[HandleDurable]")
 		add(actor, "onMethod", "[HandleMethod]")
 		add(actor && (durable || s.Name == "expire"), "onDurableMethod", "[HandleDurableMethod]")
+		add(slices.Contains(limitSettings, s.Name), "onLimit", "[HandleLimit]")
+		add(s.Name == "shared_limit", "onStep", "steps")
 		add(slices.Contains(policySettings, s.Name), "onCall | onStep", "calls and steps")
 		if len(scopes) == 0 {
 			continue
 		}
 		parameter := cmp.Or(goParameters[s.Form], "value string")
+		if s.Name == "shared_limit" {
+			parameter = "limit Limit"
+		}
 		value, _, _ := strings.Cut(parameter, " ")
 		if s.Form == "SWITCH" {
 			parameter, value = "", "true"

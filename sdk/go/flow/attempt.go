@@ -45,6 +45,7 @@ type attempt struct {
 	ended    bool       // is written under both locks
 	log      callLog
 	progress []byte
+	tags     callTags // its sent ones can be read without the lock
 }
 
 // callContext is the context of the worker protocol.
@@ -56,11 +57,14 @@ type callContext struct {
 	SlowLoad          bool `json:"slow_load"`
 	State, Checkpoint raw
 	Maps              []mapInfo
+	Snoozes           int
 	Turn              *turn
 	Step              struct {
 		Name, Parent, Kind string
 		Request            int
+		sentTags
 	}
+	sentTags // for a step, those of its parent
 }
 
 type attemptKey struct{}

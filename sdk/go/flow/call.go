@@ -36,7 +36,7 @@ func (c *Call[Out]) Cancel(ctx context.Context, reason string) error {
 type Status struct {
 	State    string // such as "queued", "running", "finished", "failed", "cancelled" or "expired"
 	Waiting  string // what an unfinished call is waiting for
-	Stalled  string // why a durable call cannot continue, or empty
+	Stalled  string // why the call cannot continue, or empty
 	Progress Progress
 }
 

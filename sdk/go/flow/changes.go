@@ -62,14 +62,15 @@ type awaited struct {
 }
 
 type request struct {
-	Kind    string `json:"kind"`
-	Number  int    `json:"number"`
-	Target  string `json:"target,omitempty"`
-	Event   string `json:"event,omitempty"`
-	Args    []raw  `json:"args,omitempty"`
-	Of      int    `json:"of,omitempty"`
-	Line    string `json:"line,omitempty"`
-	Awaited bool   `json:"awaited,omitempty"`
+	Kind    string   `json:"kind"`
+	Number  int      `json:"number"`
+	Target  string   `json:"target,omitempty"`
+	Event   string   `json:"event,omitempty"`
+	Args    []raw    `json:"args,omitempty"`
+	Of      int      `json:"of,omitempty"`
+	Line    string   `json:"line,omitempty"`
+	Awaited bool     `json:"awaited,omitempty"`
+	RunTags []string `json:"run_tags,omitempty"` // the differences from the parent's
 	identity
 	callOptions
 

@@ -26,13 +26,16 @@ type Config struct {
 	RetryTimeout time.Duration
 	// Transport replaces the default transport, which uses no proxy.
 	Transport http.RoundTripper
+	// Trace returns the W3C traceparent of the span in ctx, so that a new call joins the program's trace.
+	// If it is nil or returns "", the call joins the trace of the running call, if there is one.
+	Trace func(ctx context.Context) string
 }
 
 // A Client sends calls to a network. It fails over between nodes, and a repeated request never creates
 // a second call. A Client is safe for concurrent use.
 //
-// With the context of a task, its calls belong to the task's run, and the task lends its CPU to other
-// calls while it waits.
+// With the context of a task, its calls belong to the task's run and inherit its run tags. The task lends
+// its CPU to other calls while it waits.
 type Client struct {
 	transport api.Transport
 	stalls    context.Context // under flowtest, it is cancelled with the reason for the first stall
@@ -75,21 +78,17 @@ func (c *Client) request(ctx context.Context, r api.Request, response any) error
 		}
 		r.Parent = a.call.ID
 	}
-	if c.stalls == nil || !r.Polls {
-		return c.transport.Post(ctx, r, response)
+	if c.stalls != nil && r.Polls && r.Parent == "" { // a handler keeps waiting, as in production
+		return c.pollInTest(ctx, r, response)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(c.stalls, cancel)()
-	err := c.transport.Post(ctx, r, response)
-	return cmp.Or(context.Cause(c.stalls), err)
+	return c.transport.Post(ctx, r, response)
 }
 
 // send submits a call with Tasks/Run or Tasks/Submit.
 func (c *Client) send(ctx context.Context, request api.Request, t target, options []Option) (info callInfo, err error) {
-	o, err := readOptions(onClientCall, options)
+	o, err := readClientOptions(ctx, t.socket, options)
 	if err != nil {
-		return info, api.Errorf(ErrInvalid, "%s: %v", t.socket, err)
+		return info, err
 	}
 	blobs := c.blobs(ctx, t.socket)
 	defer blobs.discard()
@@ -112,6 +111,12 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 		"priority": o.Priority, "delay": o.Delay, "notBefore": o.NotBefore, "tags": o.Tags, "policy": o.Policy}
 	if a := attemptOf(ctx); a != nil {
 		request.Fields["tracking"], request.Fields["traceparent"] = a.call.Tracking, a.call.Trace
+	}
+	if trace := c.transport.Config.Trace; trace != nil {
+		request.Fields["traceparent"] = cmp.Or(trace(ctx), ThisCall(ctx).Traceparent)
+	}
+	if o.RunTags != nil { // an older node refuses these fields
+		request.Fields["runTags"], request.Fields["protectedTags"] = o.RunTags, o.ProtectedTags
 	}
 	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) {
 		err = fmt.Errorf("%w (the call's key is %s)", err, key)

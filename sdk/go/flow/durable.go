@@ -71,6 +71,7 @@ type Durable struct {
 	branches map[string]bool // the results of Patched
 	patches  []string        // the names that this turn records
 
+	tags         callTags
 	continuation []raw
 	end          *ending
 }

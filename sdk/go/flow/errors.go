@@ -30,6 +30,7 @@ const (
 	ErrCancelled  ErrorType = "cancelled"  // the call was cancelled
 	ErrTimeLimit  ErrorType = "timeout"    // an attempt or a wait for an event took too long
 	ErrExpired    ErrorType = "expired"    // the call did not start in time
+	ErrDeadline   ErrorType = "deadline"   // the call started, but did not complete before its [Deadline]
 	ErrPanic      ErrorType = "panic"      // the function panicked
 	ErrBadValue   ErrorType = "bad_value"  // a value does not decode into its declared type
 	ErrBadResult  ErrorType = "bad_result" // a value cannot be encoded, or exceeds a limit
@@ -228,9 +229,7 @@ func responseOf(result []byte, err error) wire.Response {
 	if own := new(runnerError); errors.As(err, &own) {
 		r.Outcome = own.outcome
 	}
-	if delayed := new(delayedError); errors.As(err, &delayed) {
-		r.Result = fmt.Append(nil, max(milliseconds(delayed.delay), 1))
-	}
+	r.Result = delayOf(err, r.Outcome)
 	if f.Attributes != "" || f.Cause != nil {
 		r.Result = fmt.Appendf(r.Result, "\n\n%s", mustMarshal(object{"attributes": f.Attributes, "cause": f.Cause}))
 	}

@@ -89,6 +89,7 @@ type function struct {
 	middleware     []Middleware   // outermost first
 	writes         atomic.Uint64  // the calls that have changed a state
 	reuses         atomic.Uint64  // the calls that have found a cached instance
+	limits         []object       // the declarations that its entry in the manifest carries
 	lifecycle      *lifecycle     // nil unless HandleActor has registered the state
 	instances      *instanceCache // nil without a lifecycle
 	// run takes an *attempt, a *Tx or a *Durable. The state, the input and the result are pointers.

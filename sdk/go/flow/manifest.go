@@ -148,5 +148,8 @@ func (a app) settings(f *function) (settings []object) {
 			settings = append(settings, object{"name": o.name, "value": o.text()})
 		}
 	}
+	if f.limits != nil {
+		settings = append(settings, object{"name": "limits", "value": string(mustMarshal(f.limits))})
+	}
 	return append(settings, a.indexSettings(f)...)
 }

@@ -31,6 +31,8 @@ const (
 	onAnswer
 	onWait
 	onAll // ForAll
+	onLimit
+	onSnooze
 
 	onHandler = onTask | onDurable | onMethod | onDurableMethod
 	onCall    = onClientCall | onChild
@@ -52,7 +54,9 @@ func IgnoreUnknownFields() Option {
 
 // Concurrency lets each node run up to n calls of the program concurrently in one process, where n is
 // from 1 to 50,000. Without it, a node runs one call for each CPU. It applies to [ForAll].
-func Concurrency(n int) Option { return Option{"Concurrency", "node_concurrency", n, onAll} }
+//
+// It also applies to [HandleLimit], where it limits the running attempts on all nodes together.
+func Concurrency(n int) Option { return Option{"Concurrency", "node_concurrency", n, onAll | onLimit} }
 
 // Key sets an idempotency key. A repeated request with that key has no further effect, and returns the
 // first call. It applies to a [Client]'s calls, answers and asks, and to [Socket.EnqueueTx].
@@ -67,7 +71,8 @@ func Delay(d time.Duration) Option { return Option{"Delay", "delay", d, onCall} 
 // At keeps a call from starting before t. It applies to calls.
 func At(t time.Time) Option { return Option{"At", "at", t, onCall} }
 
-// Tag adds a tag by which a call can be found. It applies to calls, and can be repeated.
+// Tag adds a tag by which a call can be found. Unlike a [RunTag], children do not inherit it. It applies
+// to calls, and can be repeated.
 func Tag(key, value string) Option { return Option{"Tag", "tag", [2]string{key, value}, onCall} }
 
 // Question shows a value to the user who answers an event. It applies to the waits of an [Event] or an [Ask].
@@ -103,14 +108,16 @@ func (o Option) check(place scope) error {
 // callOptions has the options of one request. The tags are those of the worker protocol, and an outbox
 // row uses them too.
 type callOptions struct {
-	Priority  int      `json:"priority,omitempty"`
-	Delay     int64    `json:"delay,omitempty"`
-	NotBefore int64    `json:"not_before,omitempty"`
-	Tags      []string `json:"tags,omitempty"`
-	Policy    object   `json:"policy,omitempty"`
+	Priority    int      `json:"priority,omitempty"`
+	Delay       int64    `json:"delay,omitempty"`
+	NotBefore   int64    `json:"not_before,omitempty"`
+	Tags        []string `json:"tags,omitempty"`
+	Policy      object   `json:"policy,omitempty"`
+	SharedLimit Limit    `json:"shared_limit,omitempty"`
 
-	key      string
-	question any
+	key, pause    string
+	runTagChanges tagChanges
+	question      any
 }
 
 // joinNoRetry combines repeated [NoRetry] options into one.
@@ -152,6 +159,19 @@ func (c *callOptions) set(o Option) (valid bool) {
 		tag := o.value.([2]string)
 		c.Tags = append(c.Tags, tag[0]+"="+tag[1])
 		return !strings.Contains(tag[0], "=")
+	case "run_tag":
+		c.runTagChanges = c.runTagChanges.with(o.value.(tagChange))
+	case "shared_limit":
+		c.SharedLimit = o.value.(Limit)
+		return c.SharedLimit != ""
+	case "pause":
+		c.pause = o.value.(string)
+	case "after_retries":
+		c.setPolicy(o.name, o.value)
+		return o.value == "fail" || o.value == "stall"
+	case "deadline":
+		c.setPolicy(o.name, milliseconds(d))
+		return d >= 0 && d <= maxDelay
 	case "priority":
 		c.Priority = n
 	case "delay":

@@ -64,9 +64,10 @@ func Deadline(d time.Duration) Option {
 
 // RateLimit sets rate_limit: maximum call rate, such as 10/s, 100/m or 1000/h; 0 means no limit.
 //
-// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod],
+// [HandleLimit].
 func RateLimit(value string) Option {
-	return Option{"RateLimit", "rate_limit", value, onTask | onDurable | onMethod | onDurableMethod}
+	return Option{"RateLimit", "rate_limit", value, onTask | onDurable | onMethod | onDurableMethod | onLimit}
 }
 
 // RunAhead sets run_ahead: let an actor's method start before the previous one has committed. Use
@@ -88,9 +89,9 @@ func Alone() Option {
 // SharedLimit sets shared_limit: a limit that the code declares, and that this function shares with
 // others. On a durable function, it is the default for steps.
 //
-// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
-func SharedLimit(value string) Option {
-	return Option{"SharedLimit", "shared_limit", value, onTask | onDurable | onMethod | onDurableMethod}
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod], steps.
+func SharedLimit(limit Limit) Option {
+	return Option{"SharedLimit", "shared_limit", limit, onTask | onDurable | onMethod | onDurableMethod | onStep}
 }
 
 // Per sets per: group calls by the value of this argument, such as customer or order.customer. The
@@ -104,17 +105,17 @@ func Per(value string) Option {
 // KeyConcurrency sets key_concurrency: maximum number of calls in progress for each value of the
 // argument named by [Per]; 0 means no limit.
 //
-// It applies to [HandleTask], [HandleDurable].
+// It applies to [HandleTask], [HandleDurable], [HandleLimit].
 func KeyConcurrency(n int) Option {
-	return Option{"KeyConcurrency", "key_concurrency", n, onTask | onDurable}
+	return Option{"KeyConcurrency", "key_concurrency", n, onTask | onDurable | onLimit}
 }
 
 // KeyRate sets key_rate: maximum call rate for each value of the argument named by [Per], such as
 // 10/s; 0 means no limit.
 //
-// It applies to [HandleTask], [HandleDurable].
+// It applies to [HandleTask], [HandleDurable], [HandleLimit].
 func KeyRate(value string) Option {
-	return Option{"KeyRate", "key_rate", value, onTask | onDurable}
+	return Option{"KeyRate", "key_rate", value, onTask | onDurable | onLimit}
 }
 
 // MaxWaiting sets max_waiting: maximum number of waiting calls for each value of the argument named

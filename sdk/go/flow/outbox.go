@@ -57,9 +57,9 @@ func (m Method[In, Out]) EnqueueTx(ctx context.Context, tx ExecFunc, actorID str
 }
 
 func (exec ExecFunc) insert(ctx context.Context, t target, options []Option) (string, error) {
-	o, err := readOptions(onClientCall, options)
+	o, err := readClientOptions(ctx, t.socket, options)
 	if err != nil {
-		return "", api.Errorf(ErrInvalid, "%s: %v", t.socket, err)
+		return "", err
 	}
 	key := cmp.Or(o.key, rand.Text()) // a key with a time could be too old when the row is read
 	if len(key) > maxRowKey || strings.ContainsRune(key, 0) {

@@ -18,8 +18,9 @@ import (
 const maxStepName = 256 // bytes
 
 // Step runs f like a task, at least once, and records its result, so that a replay does not run it
-// again. f may do any I/O, but must not use d. The options are [Retries], [RetryDelay], [NoRetry] and
-// [TimeLimit]. A step that is incomplete when the durable function returns is cancelled.
+// again. f may do any I/O, but must not use d. The options are [Retries], [RetryDelay], [NoRetry],
+// [AfterRetries], [TimeLimit], [Deadline], [SharedLimit], [RunTag] and [NoRunTag]. A step that is
+// incomplete when the durable function returns is cancelled.
 //
 // A step is identified by its name and its input, so pass what varies as the input instead of capturing
 // it. Changes that f makes to captured variables are lost in a replay.
@@ -63,6 +64,9 @@ func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out
 func (d *Durable) add(build func(blobStore) (*request, error)) *future {
 	line := d.enter()
 	r, err := build(d.blobs())
+	if err == nil {
+		err = r.setRunTags(&d.tags.sent, nil)
+	}
 	if err != nil {
 		return d.reject(err)
 	}

@@ -74,6 +74,7 @@ func TestInvalidHandlersFailTheDeployment(t *testing.T) {
 		"invalid value 0":           {recursive, ForAll(Concurrency(0))},
 		"invalid value 50001":       {recursive, ForAll(Concurrency(50_001))},
 		"flow.Concurrency does not": {methodOf[valid]("t.A.m", Concurrency(5))},
+		"flow.HandleLimit: llm":     {recursive, HandleLimit("llm", Retries(1))},
 		"two handlers":              {recursive, recursive},
 		"line.price is unexported":  {methodOf[struct{ Lines map[string][]line }]("t.A.m")},
 		"must be a struct":          {methodOf[int]("t.A.m")},

@@ -191,6 +191,9 @@ func (r *runner) dispatch(a *attempt) wire.Response {
 			return responseOf(nil, rejectf(ErrBadValue, "cannot decode the call's context: %v", err))
 		}
 	}
+	if a.tags.sent = a.context.sentTags; a.context.Step.Request != 0 {
+		a.tags.sent = a.context.Step.sentTags
+	}
 	f, kind := r.app[a.call.Function], cmp.Or(a.context.Step.Kind, a.context.Kind, kindTask)
 	a.function = f
 	isMethod := func(kind string) bool { return kind == kindMethod || kind == kindReadOnly }

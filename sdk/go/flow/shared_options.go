@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -17,11 +18,13 @@ func ForAll(options ...Option) Handler {
 // tests can use a handler in several programs.
 func functionsOf(handlers []Handler) (functions []*function, err error) {
 	var shared []Option
-	var lifecycles []*function
+	var lifecycles, limits []*function
 	for _, h := range handlers {
 		switch f := h.function(); {
 		case f.lifecycle != nil:
 			lifecycles = append(lifecycles, f)
+		case f.place == onLimit:
+			limits = append(limits, f)
 		case f.place == onAll:
 			shared = append(shared, f.options...)
 		default:
@@ -40,5 +43,5 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware = schema.Fields(f.in), middlewareOf(f)
 	}
-	return functions, attachLifecycles(functions, lifecycles)
+	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits))
 }

@@ -23,19 +23,20 @@ type Attempt struct {
 	Traceparent string // the W3C trace context, if the call is traced
 	Retries     int    // the number of earlier attempts that failed or timed out
 	MaxRetries  int
+	Snoozes     int // the number of earlier attempts that returned [Snooze]
 
 	running *attempt
 }
 
 // ThisCall returns the attempt that ctx belongs to. Outside a call, such as in a unit test, it
-// returns the zero Attempt, which discards progress, items and checkpoints.
+// returns the zero Attempt, which discards progress, items, checkpoints and tags.
 func ThisCall(ctx context.Context) Attempt {
 	a := attemptOf(ctx)
 	if a == nil {
 		return Attempt{}
 	}
 	c := &a.call
-	return Attempt{CallID(c.ID), c.ID, c.Socket, c.Tracking, c.Trace, c.Tries, c.MaxRetries, a}
+	return Attempt{CallID(c.ID), c.ID, c.Socket, c.Tracking, c.Trace, c.Tries, c.MaxRetries, a.context.Snoozes, a}
 }
 
 // Client returns a client of the call's network, with the permissions of its processor. Outside a

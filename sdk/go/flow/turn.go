@@ -59,12 +59,13 @@ type ending struct {
 	response wire.Response
 	changes  changes // of its actor
 	escaped  int     // the request whose failure it has returned
+	snoozed  bool
 }
 
 // newDurable returns a function that is ready for its first turn.
 func newDurable(id string, f *function, a *attempt) (*Durable, error) {
 	d := &Durable{id: id, seed: a.context.Turn.Seed, rewinds: a.context.Turn.Rewinds, version: max(a.context.Turn.Version, 1), function: f,
-		ordinals: map[string]int{}, open: map[int]*future{}, answers: map[string][]input{}}
+		ordinals: map[string]int{}, open: map[int]*future{}, answers: map[string][]input{}, tags: callTags{sent: a.context.sentTags}}
 	if f.lifecycle != nil {
 		if err := d.loadActivated(a); err != nil {
 			return nil, err
@@ -114,7 +115,7 @@ func (d *Durable) commit(out any, err error, limit int) ([]byte, error) {
 
 // conclude records how the function has ended. The round ends after its steps have.
 func (d *Durable) conclude(result []byte, err error) {
-	end := &ending{response: responseOf(result, err)}
+	end := &ending{response: responseOf(result, err), snoozed: errors.As(err, new(snoozeError))}
 	switch remote := new(RemoteError); {
 	case d.cancelled && errors.Is(err, ErrCancelled):
 		end.response = wire.Response{Outcome: wire.Cancelled}
@@ -146,9 +147,12 @@ func (d *Durable) advance(t turn) error {
 		d.deliver(in)
 	}
 	t.Inputs, t.Requests, t.History = nil, nil, nil
-	d.turn, d.items, d.itemBytes, d.replies, d.patches = t, nil, 0, nil, nil
+	d.turn, d.items, d.itemBytes, d.replies, d.patches, d.tags.changes = t, nil, 0, nil, nil, nil
 	if d.end == nil && d.misused() == nil {
 		d.resume()
+	}
+	if d.misused() == nil && d.end != nil && d.end.snoozed {
+		return stallf(errForbidden, "Snooze cannot be used in a durable function; sleep with d.Sleep, or snooze in a step")
 	}
 	return d.misused()
 }

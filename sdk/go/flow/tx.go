@@ -68,6 +68,9 @@ func (tx *Tx) open() *actor {
 func (tx *Tx) add(build func(blobStore) (*request, error)) *future {
 	c := &tx.open().changes
 	r, err := build(tx.attempt)
+	if err == nil {
+		err = r.setRunTags(&tx.attempt.tags.sent, runTagChanges(tx.ctx))
+	}
 	if tx.actor.fail(err) == nil {
 		c.Requests = append(c.Requests, r)
 		r.setNumber(len(c.Requests))

@@ -63,7 +63,7 @@ func Start(ctx context.Context, c Config, handlers ...flow.Handler) (_ *Node, er
 	}
 	n := &Node{transport: newTransport()}
 	// The transport replaces the address and the token.
-	if n.Client, err = flow.NewClient(flow.Config{Addresses: []string{"localhost:7460"}, Token: "unused", Transport: n.transport}); err != nil {
+	if n.Client, err = flow.NewClient(flow.Config{Addresses: []string{"localhost:7460"}, Token: "unused", Transport: n.transport, Trace: c.Trace}); err != nil {
 		return nil, err
 	}
 	work, declared, err := handlers[0].(interface {

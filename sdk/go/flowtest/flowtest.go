@@ -8,7 +8,8 @@
 // The handlers run in the test's own process, so fakes can be closures, and the race detector and
 // coverage include them. They run concurrently with the test and with each other, so guard what they
 // share. A durable function is replayed from its start whenever it resumes, which reveals
-// nondeterministic code. Once any call has stalled, every wait of the node's client returns the reason.
+// nondeterministic code. Once a durable call has stalled, and while any other call is stalled, the test's
+// waits on the node's client return the reason.
 //
 // If the test binary imports package flownode, the node runs in the test's process too. Otherwise the
 // package needs the program flow-node of the same release, in PATH or in the directory that the variable
@@ -66,9 +67,9 @@ func Start(t testing.TB, handlers ...flow.Handler) *Node {
 // Advance waits until no call can run, moves the clock to the next timer, and repeats until it has
 // skipped d. With 0, it only waits. The clock also keeps running at its normal speed.
 //
-// Advance moves sleeps, timeouts of events, delays, retries and reminders. It does not move the time
-// limits of attempts, schedules or the expiry of actors. If calls are still running after two real
-// minutes, it ends the test and names them, so call it only on the test's goroutine.
+// Advance moves sleeps, timeouts of events, delays, retries, snoozes, deadlines and reminders.
+// It does not move the time limits of attempts, schedules or the expiry of actors. If calls are still
+// running after two real minutes, it ends the test and names them, so call it only on the test's goroutine.
 func (n *Node) Advance(d time.Duration) {
 	n.t.Helper()
 	request := fmt.Sprintf(`{"duration":%d,"timeout":%d}`, (d + time.Millisecond - 1).Milliseconds(), timeout.Milliseconds())

@@ -34,6 +34,7 @@ type Config struct {
 	Token        string
 	RetryTimeout time.Duration
 	Transport    http.RoundTripper
+	Trace        func(context.Context) string
 }
 
 // A Transport is safe for concurrent use. Its zero value discovers the nodes.

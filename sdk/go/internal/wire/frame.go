@@ -37,6 +37,7 @@ const (
 	FrameProgress = 15
 	FrameBlob     = 16
 	FrameRead     = 20
+	FrameTags     = 24
 )
 
 // An Outcome says how an attempt has ended.
