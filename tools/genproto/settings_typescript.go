@@ -18,7 +18,7 @@ var typeScriptForms = map[string]string{
 // typeScriptTypes returns the settings of each kind of declaration. It omits aliases, which only older code needs.
 func (t settingTables) typeScriptTypes() []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "// %s\nimport type { Cron, ErrorType, Rate, Time } from \"./forms.js\";\n", generatedFromModel)
+	fmt.Fprintf(&b, "// %s\nimport type { Cron, ErrorType, Limit, Rate, Time } from \"./forms.js\";\n", generatedFromModel)
 	for _, decorator := range decorators {
 		fmt.Fprintf(&b, "\nexport interface %sSettings {\n", goName(strings.ToLower(decorator)))
 		for _, s := range byTopic(t.socket) {
@@ -36,6 +36,9 @@ func (t settingTables) typeScriptTypes() []byte {
 func (s setting) camelName() string { return s.Name[:1] + goName(s.Name)[1:] }
 
 func (s setting) typeScriptType() string {
+	if s.Name == "shared_limit" {
+		return "Limit | string"
+	}
 	choices := make([]string, len(s.Choices))
 	for i, choice := range s.Choices {
 		choices[i] = strconv.Quote(choice)

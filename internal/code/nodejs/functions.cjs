@@ -507,7 +507,8 @@ function readModule() {
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
     found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
-  if (process.argv[2] === 'exported' && (found.size ? text.includes('elasticcode') && awaits.hasDeclaration(program) : mayExportDeclarations(program.body, listed, defined)))
+  const usesLimit = [...found.values()].flatMap((f) => f.settings).some(({ name }) => name === 'shared_limit'); // only a worker sees its declaration
+  if (process.argv[2] === 'exported' && (found.size ? usesLimit || (text.includes('elasticcode') && awaits.hasDeclaration(program)) : mayExportDeclarations(program.body, listed, defined)))
     found.set(PLACEHOLDER.name, PLACEHOLDER);
   const unawaited = text.includes('elasticcode') ? awaits.forgottenAwaits(program) : [];
   return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls, unserved, unawaited, unsettled };

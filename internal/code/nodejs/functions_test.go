@@ -17,7 +17,11 @@ func TestModuleWithDeclarationsNeedsAnImport(t *testing.T) {
 		`const flow = require("elasticcode"); exports.a = (0, flow.actor)({}); exports.f = () => {}`: true,
 		`import { define } from "./define.js"; export const a = define("a")`:                         true,
 		`export * from "./tasks.js"`: true,
-		`import { actor } from "elasticcode"; import { task } from "gulp"; export const f = () => actor(task(), 1)`: false,
+		`import { actor } from "elasticcode"; import { task } from "gulp"; export const f = () => actor(task(), 1)`:           false,
+		`import { Limit } from "elasticcode"; new Limit({}); export function f() {}`:                                          true,
+		`import { step } from "elasticcode"; export const f = () => step("a", g, { sharedLimit })`:                            true,
+		`import "./limits.js"; /** @task sharedLimit=llm */ export function f() {}`:                                           true,
+		`import "elasticcode"; import { Limit, step } from "x"; export const f = () => step(new Limit(), g, { sharedLimit })`: false,
 		`export const limit = 3`: false,
 	} {
 		functions, _, reason, err := l.readModule(t.Context(), module.Module{Name: "shop", File: "shop.js"}, []byte(code), "exported")

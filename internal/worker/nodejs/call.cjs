@@ -2,7 +2,7 @@
 // The state of one attempt of a call, and the responses that it can end with.
 
 const { performance } = require('node:perf_hooks'); // the global is a getter
-const { Retry } = require('elasticcode');
+const { Retry, Snooze } = require('elasticcode');
 const { BadResult, encode } = require('elasticcode/lib/values.cjs');
 const { Workflow } = require('elasticcode/lib/workflow.cjs');
 const pipe = require('./pipe.cjs');
@@ -10,6 +10,7 @@ const { bounded, details, failure } = require('./failures.cjs');
 const { NOTHING } = require('./module.cjs');
 const { Log } = require('./printing.cjs');
 const { hasDetails } = require('./progress.cjs');
+const { Tags } = require('./tags.cjs');
 
 /**
  * @typedef {import('./pipe.cjs').Answer} Answer
@@ -28,7 +29,17 @@ class Exit extends Error {
   }
 }
 
+/** Returns the first line of an exception's result, which says when to run the call again. @param {unknown} error */
+function delayOf(error) {
+  if (error instanceof Snooze) return `${Math.round(error.after * 1000)} snooze${error.pause ? ` ${error.pause}` : ''}`;
+  return error instanceof Retry ? Math.round(error.after * 1000) : '';
+}
+
 class Call {
+  /** Created on demand, unless the call has a context. @type {InstanceType<typeof Tags> | undefined} */
+  #tags;
+  snoozes = 0;
+
   /** @param {import('./runner.cjs').AnyRunner} runner @param {import('./pipe.cjs').Request} request @param {AbortController} [aborts] is otherwise created on demand */
   constructor(runner, request, aborts) {
     this.runner = runner;
@@ -68,6 +79,16 @@ class Call {
     this.artifacts = null;
     /** @type {InstanceType<typeof import('./inputs.cjs').Copies> | null} */
     this.copies = null;
+  }
+
+  get tags() {
+    return (this.#tags ??= new Tags({}));
+  }
+
+  /** @param {import('./stateful.cjs').Context} context */
+  readContext(context) {
+    this.#tags = new Tags(context.step ?? context);
+    this.snoozes = context.snoozes ?? 0;
   }
 
   get signal() {
@@ -172,8 +193,7 @@ class Call {
     if (this.interruption) return this.answer(pipe.INTERRUPTED, '', texts);
     if (error instanceof Exit && error.code === 0) return this.result(undefined, routed);
     if (error instanceof BadResult) return this.answer(pipe.BAD_RESULT, '', [Buffer.from(error.type), bounded(`${this.name}: ${error.message}`, 4096)]);
-    const retryAfter = error instanceof Retry ? Math.round(error.after * 1000) : '';
-    return this.answer(pipe.EXCEPTION, `${retryAfter}\n\n${JSON.stringify(details(error))}`, texts); // the second line has the arguments of a Python exception
+    return this.answer(pipe.EXCEPTION, `${delayOf(error)}\n\n${JSON.stringify(details(error))}`, texts); // the second line has the arguments of a Python exception
   }
 
   /** Sends the response. @param {Answer} answer @param {boolean} next whether the next call starts */

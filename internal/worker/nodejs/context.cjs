@@ -58,6 +58,8 @@ function thisCall(runner) {
     if (current?.durable !== execution.id) return execution.call;
     return current.ended ? call : current;
   };
+  /** Returns the running task, method or step, or nothing in durable code. */
+  const own = () => (execution ? stepOf(runner, execution) : call);
   /** @param {string} name */
   const ofActor = (name) => {
     if (!scope?.actor) throw new TypeError(`${name}() works only in a method of an actor`);
@@ -69,6 +71,18 @@ function thisCall(runner) {
     actorId: scope?.actorId,
     subject: scope?.subject ?? '',
     lastCheckpoint: origin.checkpoint,
+    get snoozes() {
+      return own()?.snoozes ?? 0;
+    },
+    get tags() {
+      return (own() ?? execution ?? call).tags.all();
+    },
+    setTags: (/** @type {unknown} */ tags) => {
+      const running = own();
+      if (running?.ended) throw new Error('the call has already ended');
+      if (running) running.tags.set(tags, running.seq);
+      else if (execution?.running) execution.tags.set(tags, execution.replaying ? undefined : execution.call.seq);
+    },
     get signal() {
       return execution?.signal && !stepOf(runner, execution) ? execution.signal.signal : attempt().signal;
     },

@@ -2,6 +2,7 @@
 // One declared function or method: its entry in the manifest, and how it receives its arguments.
 
 const { isGenerator } = require('elasticcode/lib/declarations.cjs');
+const { Limit } = require('elasticcode/lib/limits.cjs');
 const { accepts, validate, validateForReplay, validateNow } = require('elasticcode/lib/schemas.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
@@ -30,7 +31,7 @@ const badInput = (/** @type {string} */ message) => new BadValue(`bad input: ${m
 function settingsOf(kind, members) {
   return Object.entries(members).filter(([name, value]) => !OWN_MEMBERS[kind].includes(name) && value !== undefined && value !== null).map(([name, value]) => ({
     name: name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-    value: [value].flat().map((each) => (typeof each === 'function' ? each.name : each)).join(),
+    value: [value].flat().map((each) => (typeof each === 'function' || each instanceof Limit ? each.name : each)).join(),
   }));
 }
 

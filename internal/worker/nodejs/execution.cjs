@@ -12,6 +12,7 @@ const { bounded } = require('./failures.cjs');
 const { Site, Wait } = require('./pending.cjs');
 const { Replies } = require('./replies.cjs');
 const { Shields, current, protects } = require('./shields.cjs');
+const { Tags } = require('./tags.cjs');
 const { Timers } = require('./timers.cjs');
 const { Transaction } = require('./transaction.cjs');
 
@@ -93,6 +94,7 @@ class Execution extends Transaction {
   shields = new Shields();
   replies = new Replies();
   branches = new Branches();
+  tags = new Tags({}, true);
   /** What the callers of shield() await, until its code has ended. @type {Set<AnyWait>} */
   shielded = new Set();
   /** The children that the call's cancellation has cancelled, until they end. From version 3 on. @type {Set<Child>} */
@@ -155,11 +157,11 @@ class Execution extends Transaction {
     return child.pending(() => this.cancel(child));
   }
 
-  /** @param {string} name @param {() => unknown} code @param {object | undefined} policy @param {Convert} [returns] */
-  step(name, code, policy, returns) {
+  /** @param {string} name @param {() => unknown} code @param {Partial<Request>} options @param {Convert} [returns] */
+  step(name, code, options, returns) {
     this.checkChange();
     this.requireVersion2('step');
-    const child = this.add(new Child({ kind: 'step', target: name, policy, args: '' }, null), `step\n${name}`);
+    const child = this.add(new Child({ kind: 'step', target: name, ...options, args: '' }, null), `step\n${name}`);
     child.returns = returns && AsyncResource.bind(returns);
     if (this.running) this.steps.set(child, AsyncResource.bind((/** @type {Parameters<Closure>[0]} */ enter) => enter(code)));
     return child.pending(() => this.cancel(child));

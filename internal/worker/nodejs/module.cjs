@@ -61,7 +61,8 @@ class Module {
 
   /** Returns the parser's manifest with the declarations, which only a worker can see. */
   describe(manifest = '') {
-    return this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
+    const described = this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
+    return registry.limits.size ? require('./limits.cjs').withLimits(described, Object.keys(this.signatures)) : described;
   }
 
   /**

@@ -2,7 +2,7 @@
 // Runs and replays the turns of a durable call, as docs/internals/worker-protocol.md specifies.
 // Stored journals depend on these rules, so a change needs a new VERSION.
 
-const { Cancelled } = require('elasticcode/lib/errors.cjs');
+const { Cancelled, Snooze } = require('elasticcode/lib/errors.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { REQUEST } = require('./execution.cjs');
 const { MAX_REQUESTS, requestJSON, sizeOf } = require('./transaction.cjs');
@@ -144,6 +144,7 @@ class Coroutine {
     this.number = turn.number;
     Object.assign(execution, { time: turn.time, shouldContinue: turn.should_continue ?? false, running: !this.end, items: [], itemBytes: 0 });
     execution.newWaits.clear();
+    execution.tags.beginTurn();
     execution.branches.begin(turn, execution.replaying);
     execution.replies.made.length = 0;
     this.inputs.push(...(turn.inputs ?? []));
@@ -165,6 +166,7 @@ class Coroutine {
     } finally {
       execution.running = false;
     }
+    if (this.end?.threw && this.end.value instanceof Snooze) throw this.stall('forbidden_io', '', 'Snooze cannot be used in a durable function; use sleep(), or snooze in a step');
     if (!this.end && !this.awaited()) execution.forbid('wait for anything but calls, sleeps and events');
     this.checkAllowed();
   }

@@ -21,6 +21,7 @@ const { markConsole, marked } = require('./marks.cjs');
 const { Module, NOTHING } = require('./module.cjs');
 const { Variables } = require('./state.cjs');
 const { Strays } = require('./strays.cjs');
+const { senderOf, warnOfLostTags } = require('./tags.cjs');
 
 /**
  * @typedef {import('./call.cjs').AnyCall} Call
@@ -102,6 +103,8 @@ class Runner {
       const call = this.running();
       return call && { parent: call.id, tracking: call.tracking, traceparent: call.target.trace };
     };
+    worker.sender = () => senderOf(this);
+    worker.warnOfLostTags = warnOfLostTags;
     worker.scope = () => origin.getStore()?.scope;
     worker.outgoing = () => this.blobs.outgoing(this.running(), Boolean(worker.scope()?.durable));
     worker.beforeRequest = () => {

@@ -250,3 +250,43 @@ test('a cancellation that has no effect emits a warning', async (t) => {
   assert.deepEqual([await call.cancel(), mock.callCount()], ['running', 1]);
   assert.match(mock.calls[0].arguments[0], /^call order was already asked to cancel/);
 });
+
+test('each call of a shared request has the run tags and the trace of its own context', async (t) => {
+  const node = await fakeNode(t, accept);
+  let span;
+  const socket = sdk.connect(node.address, { trace: () => span }).socket('m.f');
+  const send = async (n) => {
+    await null;
+    span = n === 4 ? 'traced' : undefined;
+    return socket.enqueue(n);
+  };
+  const inner = () => sdk.withRunTags({ tenant: 'b', request: null }, () => send(3));
+  await Promise.all([sdk.withRunTags({ tenant: 'a', request: 7 }, () => Promise.all([send(1), send(2), inner()])), send(4), send(5)]);
+  const sent = node.requests[0].items.map((item) => [dataOf(item).join(''), (item.run ?? item.batch).runTags, item.run?.traceparent]);
+  assert.deepEqual(sent, [['[1][2]', ['tenant=a', 'request=7'], undefined], ['[3]', ['tenant=b'], undefined], ['[4]', undefined, 'traced'], ['[5]', undefined, undefined]]);
+});
+
+test('invalid run tags are refused before their block runs', () => {
+  for (const tags of [null, ['a=b'], new Map(), { a: undefined }, { a: {} }, { '': 1 }, { 'a=': 1 }, { a: '\n' }, { a: '\ud800' }, { 'flow.a': 1 }, { ab: 'é'.repeat(63) }])
+    assert.throws(() => sdk.withRunTags(tags, assert.fail), sdk.Refused);
+  sdk.withRunTags({ ...Array(8).fill('é'.repeat(63)) }, () => {
+    assert.throws(() => sdk.withRunTags({ a: 1 }, assert.fail), /too many run tags: 9/);
+    assert.equal(sdk.withRunTags({ a: 1, 0: null }, () => 'ran'), 'ran');
+  });
+});
+
+test('run tags are not dropped for an older node', async (t) => {
+  const node = await fakeNode(t, (request) => (request.items.some(({ run }) => run.runTags) ? [400, JSON.stringify({ message: 'unknown field "runTags"' })] : accept(request)));
+  const socket = sdk.connect(node.address).socket('m.f');
+  await Promise.all([assert.rejects(sdk.withRunTags({ a: 1 }, () => socket.enqueue()), /upgrade required/), socket.enqueue()]);
+});
+
+test('deadlines, snoozes and limits check their input', async (t) => {
+  const node = await fakeNode(t, accept);
+  const socket = sdk.connect(node.address).socket('m.f');
+  for (const options of [{ deadline: -1 }, { deadline: '3651d' }, { afterRetries: 'wait' }, { sharedLimit: 'llm' }]) await assert.rejects(async () => socket.options(options).enqueue());
+  await socket.options({ deadline: 1e-5, afterRetries: 'stall' }).enqueue();
+  assert.deepEqual(node.requests.map(({ items }) => items[0].run.policy), [{ deadline: 1, afterRetries: 'stall' }]);
+  for (const options of ['1m', { after: -1 }, { after: NaN }, { after: null }, { after: '3651d' }, { after: 1, pause: true }, { after: 1, puase: 'key' }]) assert.throws(() => new sdk.Snooze(options));
+  for (const members of ['llm', { name: 'a b' }, { name: 'a', concurrency: NaN }, { name: 'a', rate: '1/s' }]) assert.throws(() => new sdk.Limit(members));
+});

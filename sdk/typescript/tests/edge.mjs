@@ -61,3 +61,11 @@ test('values that JSON would change are refused', async () => {
   assert.throws(() => flow.get('a').options({ retries: 1 }), /unknown option retries/);
   assert.deepEqual(sent('url'), []);
 });
+
+test('a call has its run tags and its trace', async () => {
+  const { sent } = script(json(200, { id: 'c' }));
+  const socket = connect('127.0.0.1:1', { trace: () => 'traced' }).socket('m.f');
+  await assert.rejects(socket.options({ runTags: { tenant: undefined } }).enqueue(), TypeError);
+  await socket.options({ runTags: { tenant: 'acme' } }).enqueue();
+  assert.deepEqual([sent('runTags'), sent('traceparent')], [[['tenant=acme']], ['traced']]);
+});

@@ -9,7 +9,7 @@ class Room {
 }
 
 thisCall().subject satisfies string | undefined;
-declare const double: Omit<ThisCall, "subject">;
+declare const double: Omit<ThisCall, "subject" | "snoozes" | "tags" | "setTags">;
 double satisfies ThisCall;
 double satisfies ReturnType<typeof thisCall>;
 const seen = [thisCall()];
