@@ -58,6 +58,12 @@ func mergeFunction(parsed []*messages.Function, reported *messages.Function, dec
 	annotation.AddCompiled(parsed[at], reported.InputSchema)
 	if setting.IsComputed(parsed[at]) && !setting.IsComputed(reported) {
 		parsed[at].Settings = reported.Settings
+		return parsed
+	}
+	for _, s := range reported.Settings {
+		if s.Name == "limits" { // the parser does not see the steps in other modules
+			parsed[at].Settings = append(parsed[at].Settings, s)
+		}
 	}
 	return parsed
 }

@@ -31,7 +31,7 @@ stored its changes."""
 
 # Each section has a title, the module that users import from, and its definitions as module.name.
 SECTIONS = (
-    ("Calls", "elasticcode", "socket.Socket result.Result _results._progress.Progress _results._items.Items _background._mux.flush"),
+    ("Calls", "elasticcode", "socket.Socket result.Result _results._progress.Progress _results._items.Items _background._mux.flush _tagging.run_tags"),
     ("Schedules", "elasticcode", "_calls._schedules.Schedules _calls._schedules.Schedule"),
     ("Connections", "elasticcode", "_transport._client.connect _transport._client.Network"),
     (
@@ -53,7 +53,7 @@ SECTIONS = (
         "elasticcode",
         "_functions._durable.durable _functions._steps.step _results._events.Event _functions._durable.continue_as_new _functions._durable.patched",
     ),
-    ("Inside a function", "elasticcode", "call.task call.this_call _binding.bind_call call.Call errors.Retry"),
+    ("Inside a function", "elasticcode", "call.task call.this_call _binding.bind_call call.Call errors.Retry errors.Snooze _limits.Limit"),
     (
         "Errors",
         "elasticcode",

@@ -15,11 +15,14 @@ from typing import TYPE_CHECKING, Any
 from ._background import _process  # noqa: F401 (it records the process that imported the package)
 from ._functions._durable import continue_as_new, durable, patched
 from ._lifecycle import around_call, on_start
+from ._limits import Limit as Limit
+from ._tagging import run_tags as run_tags
 from ._values._registry import register
 from ._values._tags import blob
 from .actors import Actor, actor, readonly
 from .call import Call, task, this_call
 from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound, Quarantined, Refused, RemoteError, Retry, TimeLimit, Timeout, Unreachable
+from .errors import Snooze as Snooze
 
 if TYPE_CHECKING:
     from ._background._mux import flush

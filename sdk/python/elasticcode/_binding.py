@@ -9,6 +9,7 @@ from collections.abc import AsyncGenerator, Coroutine, Generator
 from contextvars import Context, copy_context
 from typing import Any, Callable, TypeVar, cast
 
+from . import _tagging, _worker
 from ._durable import _scope
 from .call import _bound, _variables
 
@@ -33,6 +34,7 @@ def bind_call(function: F, /) -> F:
         return function
     context = copy_context()
     context.run(_bound.set, {name: variables.get(name, "") for name in _NAMES})
+    context.run(_worker.bound_tags.set, _tagging.current())
 
     def bound(*args: Any, **named: Any) -> Any:
         own = context.copy()  # only one thread at a time can enter a context

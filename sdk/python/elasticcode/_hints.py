@@ -50,7 +50,7 @@ def no_chain(first: object, second: object) -> NoReturn:
 _RETRIES = dict.fromkeys(("retry", "max_retries", "tries", "attempts"), "retries= sets the number of retries")
 _WAIT = {"timeout": "submit(…).get(timeout=…) limits the wait; options(timeout=…) limits the workflow's duration"}
 _OF_STEPS = dict.fromkeys(
-    ("retries", "retry_delay", "time_limit", "timelimit", "no_retry", "priority", *_RETRIES),
+    ("retries", "retry_delay", "time_limit", "timelimit", "no_retry", "after_retries", "deadline", "priority", *_RETRIES),
     "set this option on the step's socket: socket.options(retries=…, timelimit=…, priority=…).step(…)",
 )
 _KEY = {"key": "pass the key when you send the workflow: tree.submit(value, key=…)"}
@@ -59,6 +59,8 @@ _CONCURRENCY = dict.fromkeys(("max_workers", "workers", "limit", "parallel", "ma
 FOR_SOCKET_OPTIONS = {
     **_RETRIES,
     "timeout": "time_limit= limits an attempt; submit(…).get(timeout=…) limits the wait; step(…).options(timeout=…) limits a workflow step",
+    "shared_limit": "a sender cannot choose a shared limit; set it in the function's decorator",
+    "run_tags": "send the call inside `with run_tags(…):`",
     **dict.fromkeys(("countdown", "eta"), 'delay="10m" or at=datetime delays the call'),
     **dict.fromkeys(("or_else", "on_error", "name"), "set this option on a workflow step: socket.step(…).options(…)"),
 }

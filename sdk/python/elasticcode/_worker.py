@@ -43,6 +43,7 @@ def _runner() -> Any:
 # A worker loads its own copy of the package in addition to the installed one. Both copies share these objects.
 scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope", default=None)
 step_parent: ContextVar[str] = getattr(_runner(), "step_parent", None) or ContextVar("step_parent", default="")  # its seed
+bound_tags: ContextVar[Any] = getattr(_runner(), "bound_tags", None) or ContextVar("bound_tags", default=None)  # overrides call_tags()
 marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
 registered_types: dict[type, Any] = getattr(_runner(), "registered", {})
 warned: set[str] = getattr(_runner(), "warned", set())
@@ -89,6 +90,12 @@ def step_name() -> str:
     """Returns the name of the running step, or "" outside a step."""
     step: ContextVar[str] | None = getattr(_runner(), "step", None)
     return "" if step is None else step.get()
+
+
+def call_tags() -> Any:
+    """Returns the running attempt's CallTags, or None outside a call."""
+    tags = getattr(sys.modules.get("flow_runner"), "call_tags", None)
+    return None if tags is None else tags()
 
 
 def appender() -> Appender | None:

@@ -19,8 +19,9 @@ from contextlib import suppress
 from contextvars import ContextVar, copy_context
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
-from . import _settings, _worker
+from . import _settings, _tagging, _worker
 from ._durable import _scope
+from ._durable._call_tags import CallTags
 from ._durable._warnings import warn
 from ._settings_table import TASK
 from ._values import _edition, _time
@@ -221,10 +222,11 @@ def _in_own_call(method: F) -> F:
 class Call:
     """A running call. `this_call()` returns it. It stays with its call, even in a callback that another call runs."""
 
-    __slots__ = ("_context", "_of_constructor", "__dict__", "__weakref__")  # so that vars() has only plain values
+    __slots__ = ("_context", "_of_constructor", "_tags", "__dict__", "__weakref__")  # so that vars() has only plain values
 
     def __init__(self) -> None:
         self._context, self._of_constructor = copy_context(), getattr(_scope.current.get(), "constructing", False)
+        self._tags = _tagging.current()
         self._known: dict[str, Any] | None = _local.get()
         variables = self._known or _bound.get() or os.environ
         self.id: str = variables.get("FLOW_CALL", "")  # the call's ID
@@ -237,10 +239,11 @@ class Call:
         self.step: str = _step_name(self._known)  # in a durable function's step, the step's name; otherwise `""`
 
     def __getstate__(self) -> dict[str, Any]:
-        return vars(self)
+        return {**vars(self), "_tags": tags} if (tags := self.tags) else vars(self)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         vars(self).update(state)
+        self._tags = CallTags({"tags": vars(self).pop("_tags", {})}, _tagging.NONE.store)
         self._context, self._of_constructor = copy_context(), False
 
     def _follows_context(self) -> bool:
@@ -279,12 +282,45 @@ class Call:
         own = self._context.get(_scope.current)
         return cast("Execution", own).seed if own is not None and own.durable and getattr(_scope.current.get(), "durable", False) else self.id
 
+    @property
+    def tags(self) -> Mapping[str, str]:
+        """The tags and run tags that the call was sent with, and those that it has set in this attempt or round. A step
+        has its function's sent tags, and those of the `run_tags` blocks around it.
+
+        Cached and `@batched` functions see no tags. A tag proves no identity, because any sender can choose it.
+        """
+        tags = self._tags_in_use(self._of_constructor)
+        return {**tags.sent, **tags.own}
+
+    def set_tags(self, tags: Mapping[str, object] | None = None, /, **named: object) -> None:
+        """Sets up to 8 tags on this call, as in `set_tags(stage="shipping")`. `None` removes a tag. The tags that the
+        call was sent with cannot change, and children do not inherit set tags.
+
+        The tags are stored when the attempt or turn ends, even if it fails. A step tags its durable call.
+        """
+        own = self._context.get(_scope.current)
+        if own is not None and own.durable:
+            self._check_current()
+        _tagging.change(self._tags_in_use(True), _tagging.checked(tags, named))
+
+    def _tags_in_use(self, follows_actor: bool) -> CallTags:
+        """Returns the call's tags, or those of the step or later method that uses this object."""
+        own = self._context.get(_scope.current)
+        if own is not None and (self._is_current() if own.durable else self._is_reused(own) and follows_actor):
+            return _tagging.current()
+        return self._tags
+
     # The next properties are fetched from the network once.
 
     @property
     def retries(self) -> int:
         """The number of earlier attempts that raised an exception or timed out."""
         return self._count("tries")
+
+    @property
+    def snoozes(self) -> int:
+        """The number of earlier attempts that raised `Snooze`."""
+        return self._count("snoozes")
 
     @property
     def crashes(self) -> int:

@@ -14,9 +14,9 @@ import json
 import sys
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from typing import Any
+from typing import Any, Literal
 
-from ._values._time import seconds
+from ._values._time import milliseconds, seconds
 
 
 class FlowError(Exception):
@@ -68,6 +68,25 @@ class Retry(FlowError):
         self.milliseconds = max(1, round(seconds(after) * 1000))
 
 
+class Snooze(FlowError):
+    """Raise this in a task, method or step to run it again after a delay, without using up a retry. `after` is seconds,
+    or a string such as `"10m"`. The shortest snooze lasts 100 ms.
+
+    With `pause="limit"`, no attempt of the call's shared limit starts during the delay, for up to a day. `pause="key"`
+    pauses only the call's key. In a durable function, use `sleep` instead. In a Celery task, use `self.retry`.
+    """
+
+    def __init__(self, message: str = "the function requested a snooze", *, after: float | str | timedelta, pause: Literal["limit", "key"] | None = None) -> None:
+        super().__init__(message)
+        if pause not in (None, "limit", "key"):
+            raise Refused(f'invalid snooze: pause must be "limit" or "key", not {pause!r}')
+        try:
+            self.milliseconds, self.pause = milliseconds(after, "after"), pause
+        except (TypeError, ValueError) as error:
+            raise Refused(f"invalid snooze: {error}") from None
+        self._flow_retry_after = self.milliseconds  # an older worker retries the call after this delay
+
+
 class RemoteError(FlowError):
     """A call failed. `__cause__` has the remote traceback.
 
@@ -76,7 +95,7 @@ class RemoteError(FlowError):
     instance of its nearest imported base class.
     """
 
-    type: str = ""  # the exception's qualified class name, or a failure type such as `timeout`, `crash` or `quarantined`
+    type: str = ""  # the exception's qualified class name, or a failure type such as `timeout`, `deadline`, `crash` or `quarantined`
     message: str = ""  # the message of the original exception
     traceback: str = ""  # the traceback from the worker
     call: str = ""  # the ID of the call that failed
@@ -109,7 +128,7 @@ class Cancelled(RemoteError):
 
 
 class Expired(RemoteError):
-    """The call did not start before its time to live expired."""
+    """The call did not start before its deadline, or before its time to live expired."""
 
 
 class Quarantined(RemoteError):

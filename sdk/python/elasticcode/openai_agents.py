@@ -23,7 +23,8 @@ async def run(
     guardrails and the requests to sessions and MCP servers run as steps.
 
     `model` and `tool` are the policies of the steps, as in `model={"retries": 3}`. With `stream=False`, model
-    responses are not streamed.
+    responses are not streamed. If `model` has a `shared_limit`, a response with `Retry-After` snoozes the request and
+    pauses that limit.
 
     A tool that needs approval waits for the event `approve:TOOL_CALL_ID`. The conversation is emitted as items.
     """

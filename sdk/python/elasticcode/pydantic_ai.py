@@ -49,6 +49,8 @@ class Durability(durable_exec.BaseDurabilityCapability[Any]):
         """`model` and `tool` are the policies of the steps, as in `model={"retries": 3}`. A tool can override its
         policy with `metadata={"flow": {…}}`. With `stream=False`, model responses are not streamed.
 
+        If `model` has a `shared_limit`, a response with `Retry-After` snoozes the request and pauses that limit.
+
         `options` are those of Pydantic AI's other durability capabilities: `name`, `models` and `event_stream_handler`.
         """
         super().__init__(**options)

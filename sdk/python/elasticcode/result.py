@@ -274,7 +274,7 @@ class Result(CallHandle, Generic[R]):
 
     @property
     def stalled(self) -> str:
-        """For a call of a durable function, the reason why it cannot continue, or `""` if it can."""
+        """The reason why the call has stalled, or `""` if it has not."""
         return str(self._ask("Tasks/GetCall", {"id": self.id}).get("stalled", ""))
 
     def _workflow(self) -> dict[str, Any]:

@@ -9,7 +9,7 @@ import time
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Callable, Generic, Literal, TypeVar, overload
 
 from . import _hints, _worker
 from ._background import _mux, _outbox
@@ -17,7 +17,7 @@ from ._calls import _children, _dispatch, _tables, _transactions
 from ._results import _answers
 from ._results._declared import Declared
 from ._results._events import Event, outgoing
-from ._transport import _client, _editions, _encoding, _expected
+from ._transport import _client, _editions, _encoding, _expected, _policy
 from ._values import _time
 from ._values._introspection import has_annotations
 from .errors import FlowError, Refused
@@ -63,6 +63,8 @@ def policy_of(
     time_limit: float | str | timedelta | None = None,
     timelimit: float | str | timedelta | None = None,
     no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
+    after_retries: str | None = None,
+    deadline: float | str | timedelta | None = None,
 ) -> dict[str, Any]:
     """Returns the options of a policy that are set, in the form of _transport._policy."""
     if time_limit is not None and timelimit is not None and _time.seconds(time_limit) != _time.seconds(timelimit):
@@ -71,6 +73,10 @@ def policy_of(
     if no_retry is not None:
         kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry
         policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in kinds]
+    if after_retries is not None:
+        policy["after_retries"] = _policy.to_api({"after_retries": after_retries})["afterRetries"]
+    if deadline is not None:
+        policy["deadline"] = f"{_policy.to_api({'deadline': deadline})['deadline']}ms"
     return {name: value for name, value in policy.items() if value is not None}
 
 
@@ -294,6 +300,8 @@ class Socket(Sockets, Generic[P, R]):
         time_limit: float | str | timedelta | None = None,
         timelimit: float | str | timedelta | None = None,
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
+        after_retries: Literal["fail", "stall"] | None = None,
+        deadline: float | str | timedelta | None = None,
         enqueue_timeout: float | str | timedelta | None = None,
         transaction: Any = None,
     ) -> Socket[P, R]:
@@ -306,8 +314,8 @@ class Socket(Sockets, Generic[P, R]):
         To postpone a call by up to ten years, pass a `delay` such as `"10m"`, or pass `at`, which is a datetime with a
         time zone.
 
-        `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`) are the call's policy. Each one
-        overrides the socket's setting, except that `no_retry` adds to the socket's list.
+        `retries`, `retry_delay`, `no_retry`, `after_retries`, `deadline` and `time_limit` (alias `timelimit`) are the
+        call's policy. Each one overrides the socket's setting, except that `no_retry` adds to the socket's list.
 
         With `transaction`, `enqueue()` inserts the call into the table `flow_outbox`, and contacts no node. A source
         creates the call if the transaction commits. Pass a Django or psycopg connection, or a SQLAlchemy session or
@@ -318,8 +326,8 @@ class Socket(Sockets, Generic[P, R]):
             other._connection = transaction
         if enqueue_timeout is not None:
             other._enqueue_timeout = _time.timeout(enqueue_timeout)
-        if not (retries is retry_delay is time_limit is timelimit is no_retry is None):
-            other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry)}
+        if not (retries is retry_delay is time_limit is timelimit is no_retry is after_retries is deadline is None):
+            other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry, after_retries, deadline)}
         other._options = self._options.copy()
         if key is not None:
             other._options["key"] = str(key)
@@ -428,7 +436,7 @@ class Socket(Sockets, Generic[P, R]):
         if "key" in self._options:
             raise Refused("a workflow step cannot have its own idempotency key; pass the key when you send the workflow: tree.run(key=…) or tree.submit(key=…)")
         if self._options.get("tags"):
-            raise Refused("a workflow step cannot have tags; to find the step, use the workflow's tracking ID")
+            raise Refused("a workflow step cannot have tags; to find the step, use the workflow's tracking ID or run_tags()")
         if "tracking" in self._options:
             raise Refused("a workflow step cannot have its own tracking ID; it inherits the tracking ID of its workflow")
         if "delay" in self._options or "notBefore" in self._options:

@@ -13,6 +13,8 @@ retire: Callable[[], None]  # Runner.retire, for Celery's worker_max_memory_per_
 stopping: Callable[[], int]  # Live.stopping, for elasticcode.this_call()
 appender: Callable[[], Any]  # returns the running call's appends.Appender, for its checkpoints
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
+call_tags: Callable[[], Any]  # returns the running attempt's CallTags, or None
+bound_tags: ContextVar[Any] = ContextVar("bound_tags", default=None)  # see elasticcode._worker
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
 step: ContextVar[str] = ContextVar("step", default="")  # the running step's name, for elasticcode.this_call()
 step_parent: ContextVar[str] = ContextVar("step_parent", default="")  # see elasticcode._worker

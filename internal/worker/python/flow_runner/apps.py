@@ -16,6 +16,7 @@ from .bundled._settings import as_text
 from .bundled._values._introspection import signature_of
 from .descriptions import describe
 from .functions import Function
+from .limits import with_limits
 from .project import check_declarations, has_table
 
 TYPE_CHECKING = False
@@ -173,7 +174,8 @@ class App:
         return call_hooks.wrap(closure, self.around_async if call_hooks.is_async(closure) else self.around, self.wait)
 
     def manifest(self) -> bytes:
-        return json.dumps(self.declared).encode()
+        functions = [with_limits(entry, everything=index == 0) for index, entry in enumerate(self.declared["functions"])]
+        return json.dumps(dict(self.declared, functions=functions)).encode()
 
     def find(self, name: str, in_context: bool = False) -> Function:
         try:

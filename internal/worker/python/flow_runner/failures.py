@@ -8,6 +8,8 @@ import sys
 import traceback
 from types import MemberDescriptorType
 
+from .bundled._durable._snoozes import snooze_in
+
 OWN = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 LOOP = os.path.join(os.path.dirname(os.__file__), "asyncio", "")  # asyncio calls coroutine functions
 IMPORTS = (os.path.join(os.path.dirname(os.__file__), "importlib", ""), "<frozen importlib.")  # the import machinery
@@ -46,7 +48,9 @@ def class_names(error: BaseException) -> bytes:
 
 
 def retry_after(error: BaseException) -> bytes:
-    """Returns the retry delay that an exception requests in milliseconds, or an empty value."""
+    """Returns the retry delay that an exception requests in milliseconds, or an empty value. A snooze adds its words."""
+    if (snooze := snooze_in(error)) is not None:
+        return ("%d snooze %s" % (snooze.milliseconds, snooze.pause or "")).rstrip().encode()
     package = sys.modules.get("elasticcode.errors")
     delay = error.milliseconds if package and isinstance(error, package.Retry) else vars(error).get("_flow_retry_after")
     return b"%d" % delay if delay else b""

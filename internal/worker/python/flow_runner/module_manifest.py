@@ -9,6 +9,7 @@ from . import methods
 from .apps import MAX_DOC, parameters
 from .bundled._settings import as_text
 from .descriptions import describe_types
+from .limits import with_limits
 from .project import check_declarations
 
 TYPE_CHECKING = False
@@ -31,7 +32,7 @@ def describe_module(module: ModuleType) -> bytes:
             entry = {"name": name, "settings": reported(name, vars(value).get("__task__"))}
             if value.__module__ == module.__name__:
                 describe_types(manifest, entry, value)
-            manifest["functions"].append(entry)
+            manifest["functions"].append(with_limits(entry, everything="__durable__" in vars(value)))
     return json.dumps(manifest).encode()
 
 
@@ -44,7 +45,7 @@ def add_actor(manifest: dict[str, list], cls: type) -> None:
         entry: dict[str, Any] = {"name": name, "kind": methods.kind_of(name, method), "doc": (inspect.getdoc(method) or "")[:MAX_DOC]}
         entry.update(parameters=methods.with_actor_id(name, parameters(method)), settings=reported(name, methods.settings_of(cls, method)))
         describe_types(manifest, entry, method, cls)
-        manifest["functions"].append(entry)
+        manifest["functions"].append(with_limits(entry, everything="__durable__" in vars(method)))
 
 
 def reported(name: str, settings: dict[str, Any] | None) -> list[dict[str, Any]]:

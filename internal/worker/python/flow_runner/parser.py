@@ -217,6 +217,7 @@ class Declarations:
 
     def __init__(self, tree, text, defined):
         self.text, self.lines, self.defined = text, text.splitlines(keepends=True), defined
+        self.has_limits = "shared_limit" in text and any("shared_limit" in (getattr(node, "arg", ""), getattr(node, "value", "")) for node in ast.walk(tree))
         self.names = {}  # the package's names, by their spelling in this module
         for node in ast.walk(tree) if "elasticcode" in text else ():
             for name in ("task", "durable", "actor", "readonly", "webhook", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
@@ -277,6 +278,8 @@ class Declarations:
             "parameters": takes,
             "settings": self.settings((inherited or []) + used.get("task", []) + used.get("durable", []) + others),
         }
+        if self.has_limits and ("durable" in used or any(setting["name"] == "shared_limit" for setting in entry["settings"])):
+            entry["settings"].append({"name": "limits", "value": "Limit(…)", "unread": True})  # a worker reports the declarations
         if used.keys() & HOOKS:
             entry["hook"] = True
         if "webhook" in used:

@@ -18,6 +18,7 @@ CALLS = (1, 4)  # the types of call frames
 OVERDUE, ALIVE, OUTPUT = 6, 18, 19  # for pooled workers; the first is from the node
 READ_MAP = MAP_PAGE = 20
 WARNING = 21  # it has the layout of OUTPUT
+TAGS = 24
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100
 SUSPENDED, STALLED, CANCELLED, MISS = 7, 8, 9, 101  # for turns
 NOTHING = (b"",) * 5  # the texts of a done frame after the result and the log
@@ -28,6 +29,7 @@ BEGUN_FRAME = struct.Struct(">IBQ")  # seq; of type LEFT, too
 RESULT_FRAME = struct.Struct(">IB?Qqq")  # whether the next request begins, seq, started, ended; the result follows
 DONE_FRAME = struct.Struct(">IB?QqqBIIIIIII")  # the same, outcome, and the lengths of the seven texts that follow
 CHANGES_FRAME = struct.Struct(">IBQ")  # seq; JSON follows
+TAGS_FRAME = struct.Struct(">IBQ")  # seq; JSON follows
 MAP_FRAME = struct.Struct(">IBQ")  # seq; the JSON of a read or a page follows
 PROGRESS_FRAME = struct.Struct(">IBQ")  # seq; the report follows
 APPEND_FRAME = struct.Struct(">IBQ?I")  # seq, whether the runner waits, length of the checkpoint; that and the item follow

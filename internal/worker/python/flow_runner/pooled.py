@@ -110,13 +110,14 @@ def receive_exception() -> None:
     """Does nothing. Calling a Python function delivers a pending exception."""
 
 
-def call_in(call: PooledCall, function: Callable, /, *args: Any, **named: Any) -> Any:
+def call_in(call: PooledCall, tags: Any, function: Callable, /, *args: Any, **named: Any) -> Any:
     """Runs a job of a thread pool on behalf of a call."""
-    token = CURRENT.set(call)
+    token, bound = CURRENT.set(call), flow_runner.bound_tags.set(tags)
     try:
         return function(*args, **named)
     finally:
         CURRENT.reset(token)
+        flow_runner.bound_tags.reset(bound)
 
 
 def follow_thread_pools() -> None:
@@ -128,7 +129,7 @@ def follow_thread_pools() -> None:
         call = CURRENT.get()
         if not isinstance(call, PooledCall) or type(pool).__name__ == "InterpreterPoolExecutor":  # it pickles its jobs
             return previous(pool, function, *args, **named)
-        job = previous(pool, call_in, call, function, *args, **named)
+        job = previous(pool, call_in, call, flow_runner.bound_tags.get(), function, *args, **named)
         call.track(job)
         return job
 
@@ -204,6 +205,7 @@ class PooledRunner(ConcurrentRunner):
         if target.has_context:
             try:
                 attempt = call.in_context = Attempt(self.runner, target.function[1:], call.seq, call.id, target.attempt, call.arguments)
+                call.sent_tags = attempt.own_tags
                 call.threaded = not attempt.is_async()
                 call.counted = call.threaded or "step" in attempt.context
             except (ValueError, RecursionError) as error:

@@ -67,7 +67,7 @@ class Scripts:
             with open(self.overrides, "w", encoding="utf-8") as texts:
                 texts.write("".join(o["code"] + "\n" for o in hello["overrides"]))
 
-    def find(self, name: str) -> Function:
+    def find(self, name: str, in_context: bool = False) -> Function:
         if name not in self.functions:
             program = self.programs.get(name)
             # $0 is in the script's directory, for $(dirname "$0"). It differs from the script, which would

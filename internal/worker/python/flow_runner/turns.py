@@ -9,11 +9,13 @@ from time import monotonic
 
 from .attempts import arguments, written_state
 from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
+from .bundled._durable._call_tags import entries
 from .bundled._durable._draft import loads
 from .bundled._durable._turn_loop import Stall
 from .cache import Cache
 from .failures import bounded, described
 from .pipe import CANCELLED, MISS, NOTHING, OK, STALLED, SUSPENDED
+from .tags import tags_frame
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -196,11 +198,13 @@ def program_of(attempt: Attempt) -> Program:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described, maps=tuple(attempt.context.get("maps", ())), subject=attempt.context.get("subject", ""), written=partial(written_state, text))
+    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described, maps=tuple(attempt.context.get("maps", ())), subject=attempt.context.get("subject", ""), written=partial(written_state, text), tags=attempt.call_tags)
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:
     runner, frame, error = attempt.runner, attempt.frame(ending.changes), ending.error
+    if execution.tags.changes:
+        frame = tags_frame(attempt.seq, entries(execution.tags.changes)) + frame
     if ending.state == "finished":
         try:
             return OK, ending.result, runner.routed(ending.result, execution.routed, attempt.find().binary, durable=True) if execution.routed else NOTHING, frame

@@ -12,7 +12,7 @@ from .._durable import _scope
 from .._functions._steps import step
 from .._values import _edition
 from ..call import execution, this_call
-from ..errors import RemoteError
+from ..errors import RemoteError, Snooze
 from . import _errors, _threads
 
 TAG = '"$flow.'  # in JSON, it can start a key that Flow decodes as a file or a number
@@ -53,7 +53,7 @@ class Steps:
             policy = without_retries_of([_errors.PERMANENT], policy)
 
         async def attempt() -> Any:
-            value = await self._isolated(of_turn).run(asyncio.ensure_future, self._perform(operation, of_model))
+            value = await self._isolated(of_turn).run(asyncio.ensure_future, self._perform(operation, of_model, bool(policy.get("shared_limit"))))
             encoded = json.dumps(value)
             # A model or a web page chooses this data, so it must not be able to refer to stored files.
             return {"step": this_call().id, **({"json": encoded} if TAG in encoded else {"value": json.loads(encoded)})}
@@ -66,7 +66,7 @@ class Steps:
             raise
         return json.loads(outcome["json"]) if "json" in outcome else outcome["value"], outcome["step"]
 
-    async def _perform(self, operation: Callable[[], Awaitable[Any]], of_model: bool) -> Any:
+    async def _perform(self, operation: Callable[[], Awaitable[Any]], of_model: bool, is_limited: bool) -> Any:
         if self.version < 3:
             return await operation()
         try:
@@ -76,6 +76,8 @@ class Steps:
             _errors.keep_details(error)
             if of_model:
                 _errors.advise_retry(error)
+                if is_limited and (delay := vars(error)["_flow_retry_after"]) and "_flow_base" not in vars(error):
+                    raise Snooze("the provider sent Retry-After", after=delay / 1000, pause="limit") from error
             raise
 
     def _isolated(self, of_turn: Context) -> Context:

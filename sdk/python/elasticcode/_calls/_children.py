@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from .. import _tagging
 from .._durable import _scope
 from .._durable._transaction import MAX_VALUE, Transaction, size_of
 from .._transport import _encoding, _policy
@@ -22,9 +23,17 @@ def submit(transaction: Transaction, request: Mapping[str, Any], data: str | Non
         raise Refused("upgrade required: this node cannot give a child call tags, or at= together with retry options or timelimit=")
     if "tracking" in request:
         raise Refused("cannot set a tracking ID inside an actor method or durable function; calls submitted there use the current call's tracking ID")
-    if "policy" in request:  # journals identify such a child by its wrapper
-        request, data = _policy.wrap(request, data), None
+    options = _tagging.differences(transaction)
+    if "policy" in request:
+        wrapped = dict(request["policy"])
+        if beside := {name: wrapped.pop(name) for name in _policy.BESIDE_WRAPPER if name in wrapped}:
+            if getattr(transaction, "level", 0) < 14:
+                raise Refused("upgrade required: this node does not support after_retries= and deadline=")
+            options["policy"] = _policy.to_api(beside)
+        if wrapped:  # journals identify such a child by its wrapper
+            request, data = _policy.wrap({**request, "policy": wrapped}, data), None
     fields = {ours: request[theirs] for theirs, ours in _OPTIONS.items() if theirs in request} if len(request) > 1 else {}
+    fields.update(options)
     if not (type(priority := fields.get("priority", 0)) is int and abs(priority) < 1 << 31):
         raise Refused(f"priority must be an integer, not {priority!r}")
     if _encoding.UPLOADS in request:

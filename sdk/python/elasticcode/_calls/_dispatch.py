@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any, Callable
 
-from .. import _worker
+from .. import _tagging, _worker
 from .._background import _mux
 from .._background._group import Group
 from .._background._loop import as_flow_error
@@ -206,7 +206,7 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
             return run(*final)
     network, (parent, _), mux = _client.current(), _add_context(request), _mux.current()
     if isinstance(network, Here):
-        return _run_here(network, request, data)
+        return _run_here(network, {**request, "blocking": True}, data)
     for _, group, index in mux.unsent(threading.get_ident()):
         mux.wait_accepted(group, index)
     # A slow call returns its id after a second, so that Ctrl-C can name it and a notebook can show it.
@@ -248,12 +248,13 @@ def _size(request: Mapping[str, Any]) -> int:
 
 
 def _add_context(request: dict[str, Any]) -> tuple[str, str]:
-    """Adds the current run and trace to a request. Returns the calling function's call id, and the owner for flush()."""
+    """Adds the current run, run tags and trace to a request. Returns the calling function's call id, and the owner for flush()."""
     parent = owner = ""
     if run := os.environ.get("FLOW_TRACKING"):
         owner = _mux.owner()
         if "tracking" not in request:
             request["tracking"], parent = run, os.environ.get("FLOW_CALL", "")
+    _tagging.add_to(request)
     trace, state = _trace_context()
     if trace:
         request["traceparent"] = trace

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from datetime import datetime, timedelta
-    from typing import Any, Protocol, TypedDict, TypeVar
+    from typing import Any, Literal, Protocol, TypedDict, TypeVar
 
     from typing_extensions import ParamSpec
 
@@ -32,6 +32,8 @@ if TYPE_CHECKING:
         time_limit: float | str | timedelta | None
         timelimit: float | str | timedelta | None
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None
+        after_retries: Literal["fail", "stall"] | None
+        deadline: float | str | timedelta | None
         enqueue_timeout: float | str | timedelta | None
         transaction: Any
 

@@ -13,7 +13,7 @@ from collections.abc import AsyncIterator, Generator, Mapping, Sequence
 from datetime import timedelta
 from typing import Any, NamedTuple, TypeVar
 
-from .. import _worker
+from .. import _tagging, _worker
 from .._background._group import Group
 from .._durable import _scope
 from .._results._keys import find_call
@@ -63,6 +63,7 @@ def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> Ro
         raise Refused("tracking= cannot be combined with transaction=")
     if "policy" in options:
         options["policy"] = _policy.to_api(options["policy"])
+    _tagging.add_to(options)
     edition = _editions.cached(socket) or 2
     omits_unset = (lambda: True) if edition >= 3 else None
     uploads: dict[str, Any] = {}

@@ -7,8 +7,11 @@ sent again with a mark, and the worker that receives it records the outcome inst
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextvars import copy_context
 from typing import Any
 
+from .. import _tagging
+from .._durable._call_tags import CallTags
 from .._transport import _client
 from ..errors import Refused
 from . import _messages
@@ -16,7 +19,7 @@ from . import _messages
 _PRIORITY = 10  # above all of Celery's priorities, so that a backlog does not delay the outcome
 _MAX_CANCEL = 256  # calls in one request
 _REVOKED_TAG = "celery_revoked"
-_FLOW_FAILURES = ("quarantined", "timeout", "memory", "cputime")  # the types of failure that no task raised
+_FLOW_FAILURES = ("quarantined", "timeout", "deadline", "memory", "cputime")  # the types of failure that no task raised
 
 
 def revoke(prefix: str, task_id: str, terminate: bool) -> None:
@@ -84,8 +87,10 @@ def _send(prefix: str, call: Mapping[str, Any], key_prefix: str, mark: Mapping[s
     # cancelled twice keeps its first mark.
     message = {"revoked": "revoked", **mark, **_messages.message_of(call)}
     message["headers"]["eta"] = None
+    context = copy_context()  # the message and its errbacks belong to the original's run, whoever has revoked it
+    context.run(_tagging.replace, CallTags({"run_tags": dict(tag.split("=", 1) for tag in call.get("runTags", ()))}))
     try:
-        _messages.send(prefix, message, key_prefix + call["id"], _PRIORITY, tags)
+        context.run(_messages.send, prefix, message, key_prefix + call["id"], _PRIORITY, tags)
     except Refused as error:
         if error._kind != "CONFLICT":  # another client has already sent it
             raise

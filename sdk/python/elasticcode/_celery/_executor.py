@@ -16,7 +16,9 @@ from kombu.serialization import prepare_accept_content
 from kombu.utils import json
 
 from .. import _worker
+from .._durable._snoozes import snooze_in
 from ..call import Call, this_call
+from ..errors import Refused
 from . import _cancellation, _canvas, _messages
 from ._time_limits import HardLimit, TimeLimits, caused_crash
 
@@ -62,6 +64,8 @@ class Executor:
         finally:
             state.task_ready(request)
         if self._error is not None:
+            if snooze_in(self._error) is not None:  # Celery has recorded a failure, and has called the errbacks
+                raise Refused("a Celery task cannot snooze; use self.retry(countdown=…)") from self._error
             raise self._error
         return self._result
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Callable
 
 from .._values._tags import STORED
 from ._branches import Branches
+from ._call_tags import CallTags
 from ._closures import Closure
 from ._draft import Draft
 from ._program import Program
@@ -55,6 +56,7 @@ class Operations(Transaction):
         self.commits_answers = version >= 2
         self.replies = Replies(program.encode, program.describe)
         self.branches = Branches()
+        self.tags = CallTags(program.tags)
         self.replaying = False  # the running turn is a recorded one
         self._continuation: Continuation | None = None
         self._unsent: dict[tuple[str, int], Request] = {}  # by digest and ordinal, oldest first

@@ -29,6 +29,7 @@ class Program(NamedTuple):
     maps: tuple[dict[str, Any], ...] = ()  # the actor's stored maps, as in the context
     subject: str = ""
     written: Callable[[], Any] = dict  # returns the actor's state, with each float as its text
+    tags: dict[str, Any] = {}  # the members of the context that have the call's tags
 
 
 class Ending(NamedTuple):

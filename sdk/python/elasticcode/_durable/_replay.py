@@ -26,6 +26,7 @@ from ._program import Ending as Ending
 from ._program import Program as Program
 from ._replies import wait_json
 from ._scope import current
+from ._snoozes import snooze_in
 from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, check_result, dumps
 from ._turn_loop import Stall
 from ._warnings import warn
@@ -74,6 +75,8 @@ class Execution(Operations):
         """Runs a new turn."""
         self.replaying = False
         self._advance(turn)
+        if self._error is not None and snooze_in(self._error) is not None:
+            raise Stall("forbidden_io", f"turn {self.number}: Snooze cannot be used in a durable function; use sleep, or snooze in a step")
         members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members(), *self.branches.members()]
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
@@ -137,6 +140,7 @@ class Execution(Operations):
         self.number, self.should_continue = turn["number"], turn.get("should_continue", False)
         loop.advance(turn["time"])
         self.replies.clear()
+        self.tags.changes.clear()
         self.branches.begin(turn, self.replaying)
         self._new_waits.clear()
         self._items, self._item_bytes = [], 0

@@ -12,7 +12,7 @@ from contextvars import Context, copy_context
 from datetime import timedelta
 from typing import Any, Callable, NamedTuple, TypeVar
 
-from .. import _worker
+from .. import _tagging, _worker
 from .._durable import _scope
 from .._values import _time
 from .._values._introspection import signature_of
@@ -104,6 +104,7 @@ class _Batcher:
 
     async def _run(self, batch: list[_Request]) -> list[Any]:
         _scope.current.set(None)  # the batch is not part of its first caller's transaction
+        _tagging.replace(_tagging.NONE)  # its callers can belong to different tenants
         with _worker.share_directory([request.context for request in batch]):
             return await self._call([request.item for request in batch])
 

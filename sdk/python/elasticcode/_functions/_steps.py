@@ -6,6 +6,7 @@ import inspect
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, TypeVar, overload
 
+from .. import _limits, _tagging
 from .._durable import _scope
 from .._transport import _policy
 from .._values import _edition
@@ -17,7 +18,7 @@ from ..socket import policy_of
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
     from datetime import timedelta
-    from typing import TypedDict
+    from typing import Literal, TypedDict
 
     from typing_extensions import Unpack
 
@@ -29,6 +30,9 @@ if TYPE_CHECKING:
         time_limit: float | str | timedelta | None
         timelimit: float | str | timedelta | None
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None
+        after_retries: Literal["fail", "stall"] | None
+        deadline: float | str | timedelta | None
+        shared_limit: _limits.Limit | str | None
 
 
 R = TypeVar("R")
@@ -60,7 +64,8 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
     it defaults to the return annotation of `function`. Without either, a result that JSON would change fails the step.
     Earlier editions return such a result as JSON.
 
-    The other keywords are the step's policy: `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`).
+    The other keywords are the step's policy: `retries`, `retry_delay`, `no_retry`, `after_retries`, `deadline`,
+    `shared_limit` and `time_limit` (alias `timelimit`).
 
     Outside a durable function, and inside another step, `step` only calls `function`.
     """
@@ -70,16 +75,21 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
         raise TypeError(f"step() needs a function, not {function!r}; write `await step(name, lambda: …)`")
     if not isinstance(name, str) or not name.isprintable() or not 0 < len(name.encode()) <= _MAX_NAME:
         raise Refused(f"a step's name must be a printable string of 1 to {_MAX_NAME} bytes, not {name!r}")
-    if unknown := policy.keys() - {"retries", "retry_delay", "time_limit", "timelimit", "no_retry"}:
+    if unknown := policy.keys() - {"retries", "retry_delay", "time_limit", "timelimit", "no_retry", "after_retries", "deadline", "shared_limit"}:
         raise TypeError(f"step() got an unexpected keyword argument {min(unknown)!r}; pass arguments to the function with a lambda")
+    options = {} if (limit := policy.pop("shared_limit", None)) is None else {"shared_limit": _limits.name_of(limit)}
     fields = _policy.to_api(policy_of(**policy))
     running = _scope.current.get()
     if running is None or not running.durable:
         value = function()
         return await value if inspect.isawaitable(value) else value
     execution = execution_with_steps("step()")
+    if getattr(execution, "level", 0) < 14 and (options or "afterRetries" in fields or "deadline" in fields):
+        raise Refused("upgrade required: this node does not support after_retries=, deadline= and shared_limit=")
+    options.update(_tagging.differences(execution))
     if returns is ... and _edition.own() < 3:
         request = execution.step(name, function, fields)
+        request.fields.update(options)
         if _edition.warns():
             execution.declare_result(request, partial(_warn_if_changed, name, request.fields["line"]))
         return await Child(execution, request)
@@ -87,6 +97,7 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
         raise Refused("upgrade required: this node does not support returns=")
     typed = _result_type(name, function, returns, execution.program.function.__module__)
     request = execution.step(name, function, fields)
+    request.fields.update(options)
     execution.declare_result(request, typed.write)
     value = await Child(execution, request)
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from .. import _tagging
 from .._durable import _scope
 from .._durable._transaction import MAX_VALUE, Request, Transaction, size_of
 from .._transport import _client, _encoding
@@ -51,5 +52,7 @@ def add(running: Transaction, kind: str, to: str | Request, event: str, value: A
     if not isinstance(reason := options.get("refusal", ""), str) or size_of(reason) > _MAX_REASON:
         raise Refused(f"the reason must be a string of at most {_MAX_REASON} bytes")
     fields = {"kind": kind, "event": event, **{name: option for name, option in options.items() if option or name == "refusal"}}
+    if kind == "ask":
+        fields.update(_tagging.differences(running))
     args = "[{}]" if "refusal" in options else f"[{encode(value, 'the answer')},{{}}]"
     return running.answer({**fields, "target": to}, args, None) if isinstance(to, str) else running.answer(fields, args, to)

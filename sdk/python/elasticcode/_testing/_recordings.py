@@ -14,7 +14,9 @@ from contextvars import copy_context
 from pathlib import Path
 from typing import Any, Callable
 
+from .. import _tagging
 from .._durable import _scope
+from .._durable._call_tags import CallTags
 from .._durable._key_conversion import keeping_entries
 from .._durable._replay import VERSION, Execution, Program
 from .._durable._side_effects import Guard
@@ -172,6 +174,7 @@ class _Replay:
     def run(self) -> Any:
         call = self._recording["call"]
         _local.set({**call, "FLOW_CALL": call["id"], "FLOW_TRACKING": call["tracking"], "FLOW_SOCKET": call["socket"], "FLOW_ATTEMPT": str(call["attempts"])})
+        _tagging.replace(CallTags(call))
         _local_checkpoints.set(self)
         _local_artifacts.set({})
         if is_durable(self._found):
@@ -263,6 +266,7 @@ class _Replay:
             self._types.check_result,
             subject=self._context.get("subject", ""),
             written=self._written,
+            tags=self._recording["call"],
         )
         execution, turn = Execution(program, turn["seed"], turn.get("version", 1)), _codec.loads(json.dumps(turn))
         try:

@@ -15,7 +15,9 @@ from . import _keywords
 from ._encoding import encode
 
 # Older nodes report an unknown field only in their message.
-_UNSUPPORTED = re.compile(r'unknown field "(policy|named)"|upgrade required: the network is at feature level')
+_UNSUPPORTED = re.compile(r'unknown field "(policy|named|afterRetries|deadline)"|upgrade required: the network is at feature level')
+
+BESIDE_WRAPPER = ("after_retries", "deadline")  # adding them must not change the hash of a wrapper
 
 
 def to_api(policy: Mapping[str, Any]) -> dict[str, Any]:
@@ -24,6 +26,10 @@ def to_api(policy: Mapping[str, Any]) -> dict[str, Any]:
     for name, value in policy.items():
         if name == "no_retry":
             fields["noRetry"] = value
+        elif name == "after_retries":
+            if value not in ("fail", "stall"):
+                raise Refused(f'invalid policy: after_retries must be "fail" or "stall", not {value!r}')
+            fields["afterRetries"] = value
         elif name == "retries":
             if isinstance(value, bool) or not hasattr(value, "__index__") or not 0 <= value < 1 << 32:
                 raise Refused(f"invalid policy: retries must be a non-negative integer, not {value!r}")
@@ -63,6 +69,8 @@ def wrap(request: Mapping[str, Any], data: str | None) -> dict[str, Any]:
 
 def fall_back(request: Mapping[str, Any], data: str | None) -> dict[str, Any]:
     """Like wrap(), for a network that has rejected the policy field."""
+    if any(name in request["policy"] for name in BESIDE_WRAPPER):
+        raise Refused("upgrade required: after_retries= and deadline= need feature level 14; see `flowcli upgrade check`")
     if "notBefore" in request:
         raise Refused("upgrade required: this network cannot combine at= with retry options or timelimit=; use delay= until all nodes are upgraded")
     return wrap(request, data)

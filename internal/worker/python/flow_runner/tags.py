@@ -1,0 +1,37 @@
+"""Reads a call's tags from its context, and sends those that it sets."""
+
+from __future__ import annotations
+
+import functools
+import json
+import sys
+
+from .bundled._durable._call_tags import MEMBERS
+from .pipe import OUTPUT_FRAME, TAGS, TAGS_FRAME, WARNING, send
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+OLD_PACKAGE = b"the installed package elasticcode is too old to pass run tags on to the calls that a task sends; upgrade it"
+
+
+def take_tags(context: dict[str, Any]) -> dict[str, Any]:
+    """Removes the tags from a context, where a key such as $flow.blob would be decoded, and returns them."""
+    return {name: context.pop(name) for name in MEMBERS if name in context}
+
+
+def tags_frame(seq: int, changes: list[str]) -> bytes:
+    data = json.dumps(changes, ensure_ascii=False).encode()
+    return TAGS_FRAME.pack(TAGS_FRAME.size - 4 + len(data), TAGS, seq) + data
+
+
+def check_package() -> None:
+    """Warns if the project's own package would drop run tags."""
+    if "elasticcode._tagging" not in sys.modules and hasattr(sys.modules.get("elasticcode"), "__version__"):
+        warn_of_old_package()
+
+
+@functools.lru_cache(maxsize=None)  # once in each process
+def warn_of_old_package() -> None:
+    send(OUTPUT_FRAME.pack(1 + len(OLD_PACKAGE), WARNING) + OLD_PACKAGE)

@@ -1,0 +1,26 @@
+"""The tags of one attempt, or of one round of a durable call. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from typing import Any, Callable
+
+MEMBERS = ("tags", "run_tags", "protected_tags")  # of a call's context
+
+
+class CallTags:
+    def __init__(self, context: Mapping[str, Any], store: Callable[[list[str]], bool] = lambda _: True) -> None:
+        """store receives all changes so far. It returns False if the attempt can no longer change its tags."""
+        self.run: Mapping[str, str] = context.get("run_tags", {})
+        self.sent: Mapping[str, str] = {**self.run, **context.get("tags", {})}
+        self.protected: list[str] = context.get("protected_tags", [])  # only the node interprets them
+        self.own: dict[str, str] = {}  # those that the code has set
+        self.changes: dict[str, str | None] = {}  # of this attempt or turn; None removes a tag
+        self.store = store
+
+
+def entries(changes: Mapping[str, str | None]) -> list[str]:
+    """Returns KEY=VALUE for each tag, and KEY for each removal."""
+    return [key if value is None else f"{key}={value}" for key, value in changes.items()]
