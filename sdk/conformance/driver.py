@@ -15,7 +15,7 @@ from pathlib import Path
 from string import Template
 from typing import Any, Callable, NamedTuple
 
-from elasticcode import RemoteError, Result, Socket, testing
+from elasticcode import FlowError, RemoteError, Result, Socket, run_tags, testing
 from elasticcode._transport import _client
 from elasticcode._values._time import milliseconds
 
@@ -102,7 +102,8 @@ class Run:
             for number, written in enumerate(actions, 1):
                 action = {written: None} if isinstance(written, str) else self.expand(written)
                 try:
-                    getattr(self, "do_" + next(iter(action)))(action)
+                    with refusal(action["refused"]) if "refused" in action else contextlib.nullcontext():
+                        getattr(self, "do_" + next(iter(action)))(action)
                 except Exception as error:
                     raise AssertionError(f"action {number}, {written}: {error}") from error
         except AssertionError:
@@ -120,10 +121,30 @@ class Run:
     def call_of(self, action: Action) -> Result[Any]:
         return self.calls[action.get("of", "main")]
 
+    def info(self, action: Action) -> dict[str, Any]:
+        return _client.current().ask("Tasks/GetCall", {"id": self.call_of(action).id})
+
     def do_call(self, action: Action) -> None:
-        name = action.get("as", "main")
-        self.calls[name] = Socket(f"{self.project.language}.{action['call']}").enqueue(*(action[key] for key in ("actor", "with") if key in action))
+        name, socket = action.get("as", "main"), Socket(f"{self.project.language}.{action['call']}").options(**action.get("options", {}))
+        with run_tags(action.get("run_tags")):
+            self.calls[name] = socket.enqueue(*(action[key] for key in ("actor", "with") if key in action))
         self.variables[name] = self.calls[name].id
+
+    def do_request(self, action: Action) -> None:
+        request = {"id": _client.new_key(), "socket": f"{self.project.language}.{action['request']}", "data": "[]", **action["with"]}
+        self.calls["main"] = Result(_client.current().ask("Tasks/Submit", request)["id"])
+
+    def do_write(self, action: Action) -> None:
+        with self.log.open("a") as file:
+            file.write(action["write"] + "\n")
+
+    def do_retry(self, action: Action) -> None:
+        response = _client.current().ask("Tasks/RetryCalls", {"ids": [self.calls[action["retry"]].id], "stalled": True})
+        assert response["calls"][0].get("retried"), response
+
+    def do_resolve(self, action: Action) -> None:
+        outcome = {"result": json.dumps(action["with"])} if "with" in action else {"fail": True}
+        _client.current().ask("Tasks/ResolveCall", {"id": self.calls[action["resolve"]].id, **outcome})
 
     def do_answer(self, action: Action) -> None:
         self.call_of(action).answer(action["answer"], action.get("with"))
@@ -187,7 +208,40 @@ class Run:
         call = self.call_of(action)
         until(lambda: call.stalled or call.done())
         assert call.stalled, f"the call is {call.state}"
+        assert (action["stalled"] or "").lower() in call.stalled.lower(), call.stalled
         call.cancel(force=True)
+
+    def do_stall(self, action: Action) -> None:
+        call = self.call_of(action)
+
+        def stalled() -> list[str]:
+            calls = _client.current().ask("Tasks/ListCalls", {"stalled": True, "rows": 1000}).get("calls", ())
+            return [each["id"] for each in calls if call.id in (each["id"], each.get("parent"))]
+
+        until(lambda: stalled() or call.done())
+        expect(len(found := stalled()), 1)
+        self.calls[action["stall"]] = Result(found[0])
+
+    def do_cause(self, action: Action) -> None:
+        until(lambda: self.info(action).get("cause") == action["cause"] or self.call_of(action).done())
+        expect(self.info(action).get("cause"), action["cause"])
+
+    def do_waiting(self, action: Action) -> None:
+        request = {"processor": self.project.language, "name": action["for"]}
+        until(lambda: int(_client.current().ask("Limits/List", request)["limits"][0]["usage"].get("waiting", 0)) == action["waiting"])
+
+    def do_lasted(self, action: Action) -> None:
+        times = [int(event["time"]) for event in self.info(action)["events"]]
+        assert max(times) - min(times) >= 1000 * milliseconds(action["lasted"], "lasted"), times
+
+    def do_noted(self, action: Action) -> None:
+        notes = [event.get("note", "") for event in self.info(action)["events"]]
+        assert any(action["noted"] in note for note in notes), notes
+
+    def do_tags(self, action: Action) -> None:
+        expect(sorted(self.info(action).get("tags", ())), action["tags"])
+        found = _client.current().ask("Tasks/ListCalls", {"tags": action["tags"], "rows": 1000}).get("calls", ())
+        assert self.call_of(action).id in [call["id"] for call in found], "a search by its tags does not find the call"
 
     def do_effects(self, action: Action) -> None:
         until(lambda: self.log.read_text().count("\n") >= len(action["effects"]) or all(call.done() for call in self.calls.values()))
@@ -203,6 +257,17 @@ class Run:
 
     def do_state(self, action: Action) -> None:
         expect(self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"])["state"], action["state"])
+
+
+@contextlib.contextmanager
+def refusal(want: str) -> Iterator[None]:
+    """Expects an error of the API with this kind, or one of flowcli with this text."""
+    try:
+        yield
+    except FlowError as error:
+        assert want in (error._kind or str(error)), f"got {error._kind} {error}, want {want}"
+    else:
+        raise AssertionError("the action was not refused")
 
 
 def short(name: str) -> str:

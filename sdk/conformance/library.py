@@ -50,7 +50,9 @@ class Program(Project):
 
     @classmethod
     def supports(cls, case: dict[str, Any]) -> bool:
-        return not case.get("never_returns") and (cls.has_clock or not any(values(case, "advance"))) and (cls.keeps_old_code or not values(case, "redeploy"))
+        if case.get("never_returns") or case.get("once"):
+            return False
+        return (cls.has_clock or not any(values(case, "advance"))) and (cls.keeps_old_code or not values(case, "redeploy"))
 
     def open(self, stack: contextlib.ExitStack) -> None:
         """Starts the program as the only node of a network."""

@@ -42,7 +42,7 @@ class Cached(unittest.TestCase):
             title = f"{name} in {language}" + (f" and {other}" if case.get("pairs") else "")
             if (other != language and not case.get("pairs")) or not re.search(os.environ.get("CASES", ""), title):
                 continue
-            if case.get("concurrent") and not self.concurrent:
+            if case.get("concurrent") and not self.concurrent or case.get("once") and type(self) is not Cached:
                 continue
             for needed in sorted({language, other} - projects.keys()):
                 projects[needed] = Project(self.node, needed, self.replays, self.concurrent, self.options, self.declared)

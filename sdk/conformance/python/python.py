@@ -8,10 +8,18 @@ from datetime import date
 from pathlib import Path
 from typing import Any
 
-from elasticcode import Event, RemoteError, Result, Socket, StoredMap, TimeLimit, actor, continue_as_new, durable, event, patched, readonly, sleep, step, task, this_call
+from elasticcode import Event, Limit, Refused, RemoteError, Result, Snooze, Socket, StoredMap, TimeLimit
+from elasticcode import actor, continue_as_new, durable, event, patched, readonly, run_tags, sleep, step, task, this_call
 
 RELEASE = Path(__file__).with_name("release.txt").read_text()
 AMOUNT = Event("amount", int, returns=int)
+SINGLE = Limit("single", concurrency=1, per_tag="tenant")
+ROOMY = Limit("roomy", concurrency=10)
+HOURLY = Limit("hourly", key_rate="1/h", per_tag="tenant")
+
+
+class Outage(Exception):
+    pass
 
 
 class PaymentError(Exception):
@@ -183,6 +191,21 @@ class Counter:
     def read(self) -> int:
         return self.total
 
+    def add_later(self, amount: int) -> int:
+        self.total += amount
+        if not this_call().snoozes:
+            raise Snooze(after="1h")
+        return self.total
+
+    @task(retries=0, after_retries="stall")
+    def charge(self, log: str) -> int:
+        self.total += 10
+        _charge(log)
+        return self.total
+
+    def read_tags(self) -> Any:
+        return this_call().tags
+
     def reset_later(self) -> None:
         this_call().remind(self.reset, after="1d")
 
@@ -194,6 +217,13 @@ class Counter:
         self.total += amount
         await event("approved")
         return self.total
+
+
+@actor(run_ahead=RELEASE == "limit with run_ahead")
+class Holder:
+    @task(shared_limit=SINGLE)
+    def hold(self, request: dict[str, Any]) -> str:
+        return _hold(request)
 
 
 # Events
@@ -344,3 +374,191 @@ def meet(log: str) -> int:
 @durable
 async def meet_in_step(log: str) -> int:
     return await step("meet", lambda: meet(log))
+
+
+# Snoozes
+
+
+def _nap(request: dict[str, Any]) -> int:
+    call = this_call()
+    _write(request["log"], f"snoozes {call.snoozes} retries {call.retries}")
+    if call.snoozes < request["times"]:
+        raise Snooze(after=request["ms"] / 1000, pause=request.get("pause"))
+    return call.snoozes
+
+
+@task(retries=0)
+def nap(request: dict[str, Any]) -> int:
+    return _nap(request)
+
+
+@durable
+async def nap_in_step(request: dict[str, Any]) -> int:
+    return await step("nap", lambda: _nap(request), retries=0)
+
+
+@durable
+async def nap_in_turn() -> None:
+    await _call("echo", 1)
+    raise Snooze(after="1h")
+
+
+@task(retries=0)
+def own_snooze() -> None:
+    class Snooze(Exception):
+        pass
+
+    raise Snooze()
+
+
+# Stalls and deadlines
+
+
+def _charge(log: str) -> str:
+    """Fails until the log has the line "repaired", or the code is fixed."""
+    _write(log, "charging")
+    lines = Path(log).read_text().splitlines()
+    if "declined" in lines:
+        raise Declined()
+    if "repaired" not in lines and RELEASE != "fixed":
+        raise Outage("the bank is down")
+    return "paid"
+
+
+@task(retries=1, retry_delay="1ms", no_retry="PaymentError", after_retries="stall", deadline="3d")
+def charge(log: str) -> str:
+    return _charge(log)
+
+
+@durable(after_retries="stall")
+async def saga(request: dict[str, Any]) -> Any:
+    log = request["log"]
+    await _note(log, "reserved")
+    try:
+        if request["via"] == "step":
+            return await step("charge", lambda: _charge(log), retries=0)
+        if request["via"] == "option":
+            return await fail.options(after_retries="stall").submit(None)
+        return await _call("charge", log)
+    except RemoteError:
+        await _note(log, "released")
+        return "compensated"
+
+
+@durable
+async def hurry(request: dict[str, Any]) -> Any:
+    """Returns the types of the error and its cause, for a child or step whose deadline precedes its retry."""
+    policy = {"retries": 5, "retry_delay": "1h", "deadline": request["ms"] / 1000}
+    try:
+        if request["via"] == "step":
+            return await step("charge", lambda: _charge(request["log"]), **policy)
+        return await charge.options(**policy).submit(request["log"])
+    except RemoteError as error:
+        return [error.type, error.cause.type.rpartition(".")[2]]
+    except Refused:
+        return "refused"
+
+
+# Tags
+
+
+async def read_tags() -> Any:
+    return this_call().tags
+
+
+@task(cache="1h")
+def cached_tags(_: str) -> Any:
+    return this_call().tags
+
+
+def pass_tags(request: dict[str, Any]) -> Any:
+    try:
+        with run_tags(request["block"]):
+            inside = Socket(request["to"]).run()
+    except Refused:
+        return "refused"
+    return {"own": this_call().tags, "inside": inside, "after": Socket(request["to"]).run()}
+
+
+@durable
+async def pass_tags_durably(request: dict[str, Any]) -> Any:
+    try:
+        with run_tags(request["block"]):
+            inside = await Socket(request["to"]).submit()
+            of_step = await step("read", lambda: this_call().tags)
+    except Refused:
+        return "refused"
+    return {"own": this_call().tags, "step": of_step, "inside": inside, "after": await Socket(request["to"]).submit()}
+
+
+@task(retries=0)
+async def set_tags(request: dict[str, Any]) -> Any:
+    try:
+        for changes in request["changes"]:
+            this_call().set_tags(changes)
+    except Refused:
+        return "refused"
+    if request.get("fail"):
+        raise Declined()
+    return this_call().tags
+
+
+@durable
+async def set_tags_durably(of_steps: list[Any]) -> Any:
+    call = this_call()
+    call.set_tags(stage="started")
+    for changes in of_steps:
+        await step("tag", lambda: call.set_tags(changes))
+    await event("go")
+    return call.tags
+
+
+# Shared limits
+
+if RELEASE == "conflicting limits":
+    Limit("single", concurrency=2)
+if RELEASE == "too many limits":
+    for number in range(256):
+        Limit(f"extra{number}")
+
+
+def _hold(request: dict[str, Any]) -> str:
+    """Runs until the log has the line "open"."""
+    _write(request["log"], request["name"])
+    while "open" not in Path(request["log"]).read_text().splitlines():
+        time.sleep(0.01)
+    return request["name"]
+
+
+@task(shared_limit="missing" if RELEASE == "undeclared limit" else SINGLE)
+def hold(request: dict[str, Any]) -> str:
+    return _hold(request)
+
+
+@durable
+async def hold_in_step(request: dict[str, Any]) -> str:
+    return await step("hold", lambda: _hold(request), shared_limit=SINGLE)
+
+
+@task(retries=0, shared_limit="single")
+def limited_nap(request: dict[str, Any]) -> int:
+    return _nap(request)
+
+
+@durable(shared_limit=HOURLY)
+async def paced(log: str) -> None:
+    await _note(log, "one")
+    await _note(log, "two")
+
+
+@task(retries=0, shared_limit=ROOMY)
+def nested(depth: int) -> str:
+    try:
+        return Socket("python.nested").run(depth - 1) if depth else "ran"
+    except RemoteError as error:
+        return error.type
+
+
+@durable
+async def undeclared_step(log: str) -> None:
+    await step("note", lambda: _write(log, "ran"), shared_limit="missing")
