@@ -51,6 +51,9 @@ var pythonTypes = map[string]string{
 	"DURATION": "float | str | timedelta | None", "INTERVAL": "float | str | timedelta | None",
 }
 
+// pythonClasses has the classes that a setting accepts besides the types of its form.
+var pythonClasses = map[string]string{"shared_limit": "Limit | "}
+
 var decorators = []string{"TASK", "DURABLE", "ACTOR"}
 
 // pythonTable returns the keyword arguments of the decorators, for type checkers and for run time.
@@ -64,7 +67,7 @@ func (t settingTables) pythonTable() []byte {
 				continue
 			}
 			for _, spelling := range s.spellings() {
-				fmt.Fprintf(&types, "        %s: %s\n", spelling, pythonTypes[s.Form])
+				fmt.Fprintf(&types, "        %s: %s\n", spelling, pythonClasses[s.Name]+pythonTypes[s.Form])
 				fmt.Fprintf(&names, "    %q: %q,\n", spelling, s.Name)
 			}
 		}
@@ -86,6 +89,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from datetime import timedelta
     from typing import TypedDict
+
+    from ._limits import Limit
 %s
 
 # The keywords of each decorator, and the name of the setting that each keyword spells.

@@ -9,6 +9,8 @@ if TYPE_CHECKING:
     from datetime import timedelta
     from typing import TypedDict
 
+    from ._limits import Limit
+
     class TaskSettings(TypedDict, total=False):
         retries: int | None
         retry_delay: float | str | timedelta | None
@@ -23,7 +25,7 @@ if TYPE_CHECKING:
         ratelimit: str | None
         rate: str | None
         alone: bool | None
-        shared_limit: str | None
+        shared_limit: Limit | str | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -50,7 +52,7 @@ if TYPE_CHECKING:
         ratelimit: str | None
         rate: str | None
         alone: bool | None
-        shared_limit: str | None
+        shared_limit: Limit | str | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -81,7 +83,7 @@ if TYPE_CHECKING:
         rate: str | None
         run_ahead: bool | None
         alone: bool | None
-        shared_limit: str | None
+        shared_limit: Limit | str | None
         expire: float | str | timedelta | None
         description: str | None
 

@@ -38,7 +38,7 @@ def run_tags(tags: Mapping[str, object] | None = None, /, **named: object) -> Ab
     return _Block(checked(tags, named))
 
 
-class _Block(AbstractContextManager[None]):
+class _Block:
     """Unlike contextlib's managers, it is not a decorator, which would have no effect on an async function."""
 
     def __init__(self, changes: Mapping[str, str | None]) -> None:

@@ -9,8 +9,8 @@ Arguments and results pass through JSON. Failed steps are not retried, and sleep
 answers events, as in `{"approved": True, "paid": testing.Refusal("too late")}`.
 
 Actors keep their state until the `with` block ends. A durable function is replayed each time that it resumes, and
-raises `Stalled` if it is not deterministic or does I/O. Timeouts, delays and reminders use a virtual clock, which moves
-forward only when the test waits for a result or calls `advance()`.
+raises `Stalled` if it is not deterministic or does I/O. Timeouts, delays, reminders, snoozes, deadlines and shared limits
+use a virtual clock, which moves forward only when the test waits for a result or calls `advance()`.
 
 The pytest marker `flow_faults` repeats a test with crashes and other faults. In such a test, retry policies apply.
 
@@ -42,6 +42,7 @@ from ._transport import _client, _encoding
 from ._values._time import milliseconds
 from .actors import Actor
 from .errors import Refused, RemoteError
+from .result import Result
 
 __all__ = ["Local", "Node", "Refusal", "Stalled", "local", "node", "replay"]
 
@@ -73,6 +74,11 @@ class Local(_client.Here):
         self._scheduler.catch_up(retries=True)
         state: dict[str, Any] | None = _encoding.decode(self._scheduler.states.get((actor._name, str(actor._id)), "null"))
         return state
+
+    def tags(self, call: Result[Any]) -> dict[str, str]:
+        """Returns a call's stored tags, including its run tags and those that it has set."""
+        self._scheduler.catch_up(retries=True)
+        return dict(tag.split("=", 1) for tag in sorted(self._scheduler.calls[call.id].tags.all()))
 
     @contextlib.contextmanager
     def as_subject(self, subject: str) -> Iterator[None]:

@@ -105,6 +105,15 @@ class Modules(Deployment):
                 self.assertRegex(self.flowcli("spawn", "-n", "limits", fails=True), message)
                 self.assertEqual(Socket("limits.f")(), 1)
 
+    def test_a_module_declares_the_limits_of_steps_in_other_modules(self):
+        helper = "from elasticcode import Limit, step\nllm = Limit('llm')\nasync def ask(): return await step('a', int, shared_limit=llm)\n"
+        code = "import helper\nfrom elasticcode import durable\n@durable\nasync def f(): return await helper.ask()\n"
+        self.commit({"helper.py": helper, "asking.py": code, "pyproject.toml": "[tool.elasticcode]\n"})
+        self.flowcli("spawn", "-g", ".", "-m", "asking")
+        call = Socket("asking.f").enqueue()
+        self.until(lambda: call.done() or call.stalled)
+        self.assertEqual((call.stalled, call.done()), ("", True))
+
     def test_sockets_with_literal_settings_exist_before_a_worker_starts(self):
         code = "import os\nfrom elasticcode import task\nos.environ['MISSING']\n@task(retries=2)\ndef f(): pass\n@task(retries=1 + 1)\ndef g(): pass\n"
         self.commit({"early.py": code})

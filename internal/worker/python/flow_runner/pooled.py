@@ -26,6 +26,7 @@ from .functions import is_coroutine
 from .instances import forget
 from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, OUTPUT, OUTPUT_FRAME, SEND_LOCK, TREE, send, write_all
 from .results import PLAIN, BadResult
+from .tags import split_tags
 from .threads import Interruption, Threads, interrupt
 
 TYPE_CHECKING = False
@@ -45,9 +46,12 @@ SEQ_SIZE = BEGUN_FRAME.size - 4
 class PooledTarget(Target):
     """A target and its function, which is looked up once."""
 
-    def __init__(self, data: bytes, module: Any):
+    def __init__(self, data: bytes, module: Any, is_plain: bool = False):
         super().__init__(data)
+        if is_plain:
+            self.function = self.function[1:]
         self.has_context = self.function.startswith("@")
+        self.plain: PooledTarget | None = None  # for the calls whose context has only tags
         self.found: Function | None = None
         self.error: Exception | None = None  # why the function was not found
         try:
@@ -201,6 +205,11 @@ class PooledRunner(ConcurrentRunner):
         target = self.targets.get(data[at:arguments]) or self.new_target(data[at:arguments])
         call = PooledCall(self, request, target)
         call.in_context, call.arguments = None, data[arguments:end]
+        if target.has_context and (plain := split_tags(data, arguments, end)):
+            if target.plain is None or target.plain.error is not None:
+                target.plain = PooledTarget(data[at:arguments], self.runner.module, is_plain=True)
+            call.arguments, call.sent_tags = plain
+            call.target = target = target.plain
         call.threaded = call.counted = target.threaded
         if target.has_context:
             try:

@@ -13,11 +13,33 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+PLAIN = b',{"kind":"plain"'  # how the node starts the context of a plain function
+MAX_CONTEXT = 1024  # bytes that split_tags searches
 OLD_PACKAGE = b"the installed package elasticcode is too old to pass run tags on to the calls that a task sends; upgrade it"
+
+
+def split_tags(data: bytes, start: int, end: int) -> tuple[bytes, dict[str, Any]] | None:
+    """Returns a plain call's arguments and tags, if it needs nothing else from its context. It can then skip the slower Attempt."""
+    at = data.rfind(PLAIN, start if end - start < MAX_CONTEXT else end - MAX_CONTEXT, end)
+    tags = None if at < 0 else parse_tags(data[at + 1 : end - 1])
+    return None if tags is None else (data[start:at] + b"]", tags)
+
+
+@functools.lru_cache(maxsize=256)
+def parse_tags(text: bytes) -> dict[str, Any] | None:
+    try:
+        context = json.loads(text.decode())
+    except ValueError:  # the text starts inside a value of the user
+        return None
+    return take_tags(context) if context.keys() <= {"kind", "snoozes", *MEMBERS} else None
 
 
 def take_tags(context: dict[str, Any]) -> dict[str, Any]:
     """Removes the tags from a context, where a key such as $flow.blob would be decoded, and returns them."""
+    if "run_tags" in context:
+        check_package()
+    elif "tags" not in context:
+        return {}
     return {name: context.pop(name) for name in MEMBERS if name in context}
 
 

@@ -7,7 +7,7 @@ import functools
 import threading
 from collections import deque
 from collections.abc import Mapping
-from contextvars import ContextVar, copy_context
+from contextvars import Context, ContextVar, copy_context
 from typing import Any, Callable
 
 from celery import canvas
@@ -27,13 +27,13 @@ class _Buffer:
 
     def __init__(self, attempts: float) -> None:
         self._attempts = attempts
-        self._held: deque[tuple[str, Mapping[str, Any], str]] = deque()
+        self._held: deque[tuple[Context, str, Mapping[str, Any], str]] = deque()
         self._waits: deque[Callable[[], None]] = deque()
         self._lock = threading.Lock()  # keeps the messages in order while the timer's thread releases them
         self._timer: threading.Timer | None = None
 
     def add(self, prefix: str, message: Mapping[str, Any], key: str) -> None:
-        self._held.append((prefix, message, key))
+        self._held.append((copy_context(), prefix, message, key))  # a generator can give each task other run tags
         if len(self._held) >= _BURST:
             self.release()
         elif self._timer is None:
@@ -47,7 +47,8 @@ class _Buffer:
         """Starts to send the messages that are held."""
         with self._lock:
             while self._held:
-                self._waits.append(_messages.begin_send(*self._held[0], self._attempts))
+                context, prefix, message, key = self._held[0]
+                self._waits.append(context.run(_messages.begin_send, prefix, message, key, self._attempts))
                 self._held.popleft()
 
     def _release_late(self) -> None:

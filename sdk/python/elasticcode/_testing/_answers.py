@@ -32,7 +32,7 @@ def answer_socket(scheduler: Scheduler, socket: str, tags: Iterable[str], event:
     if not is_durable(scheduler.functions[socket]):
         raise Refused(f"the function of socket {socket} is not durable, so its calls have no events")
     for call in list(scheduler.calls.values()):
-        if call.socket == socket and call.outcome is None and {*tags} <= {*call.request.get("tags", ())}:
+        if call.socket == socket and call.outcome is None and not call.step_name and {*tags} <= call.tags.all():
             scheduler.accept(call, event, answer)
 
 

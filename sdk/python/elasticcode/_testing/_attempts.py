@@ -11,15 +11,17 @@ from types import SimpleNamespace
 from typing import Any, Callable, TypeVar
 
 from .._durable import _scope
+from .._durable._call_tags import CallTags
 from .._durable._draft import Draft
 from .._durable._key_conversion import keeping_entries
+from .._durable._snoozes import snooze_in
 from .._durable._transaction import Activation, Rejected, Transaction, check_result
 from .._transport import _encoding, _uploads
 from .._values import _edition
 from .._values._files import step_source
 from .._values._originals import read_state
 from ..call import _local, _local_artifacts, _local_checkpoints
-from ..errors import Refused, Retry
+from ..errors import Refused, Retry, Snooze
 from ..tree import Tree
 from . import _answers, _policies, _reloads, _signature
 from ._event_loop import outside_loop, shared_loop
@@ -32,6 +34,8 @@ from ._sockets import Saved, is_generator, is_readonly
 from ._subjects import subject_of
 
 T = TypeVar("T")
+
+_MIN_SNOOZE = 100  # milliseconds
 
 
 class _Appender:
@@ -229,19 +233,26 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
     """Runs an attempt, and returns its value. Without a value, it ends the call or arranges another attempt."""
     plan = scheduler.plan
     attempt = Attempt() if plan is None or isinstance(call.function, Saved) else FaultyAttempt(scheduler, plan, call)
-    call.attempts, call.artifacts = call.attempts + 1, {}
+    number = call.attempts = call.attempts + 1
+    call.artifacts, call.snoozing = {}, False
+    tags = CallTags(call.tags.context(), lambda _: call.thread != 0 and call.attempts == number)
 
     def run() -> T:
         _local_artifacts.set(call.artifacts)
-        return attempt.run(lambda: body(attempt))
+        try:
+            return attempt.run(lambda: body(attempt))
+        finally:
+            if call.overdue:  # time has passed while the function waited for another call
+                raise Stopped("cancel")
 
     try:
-        return scheduler.unlocked(call, run)
+        return scheduler.unlocked(call, run, tags)
     except Stalled:
         raise
     except Stopped as stopped:
         if stopped.kind == "crash":
             call.crashes += 1
+            tags.changes.clear()
             scheduler.schedule(call)
         elif stopped.kind == "timeout":
             _retry_or_fail(scheduler, call, {"type": "timeout", "message": "the call exceeded its time limit"})
@@ -250,15 +261,42 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
     except Rejected as error:
         scheduler.fail(call, failure_of(error))
     except Exception as error:
-        _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else vars(error).get("_flow_retry_after", 0))
+        if (snooze := snooze_in(error)) is not None:
+            _snooze(scheduler, call, snooze)
+        else:
+            _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else vars(error).get("_flow_retry_after", 0))
+    finally:
+        (call.parent if call.step_name and call.parent else call).tags.change(tags.changes)
+        scheduler.leave_limit(call)
     return None
 
 
+def _snooze(scheduler: Scheduler, call: LocalCall, snooze: Snooze) -> None:
+    duration = 1000 * max(snooze.milliseconds, _MIN_SNOOZE)
+    if snooze.pause and call.limit:
+        scheduler.limits[call.limit].pause(call.limit_key if snooze.pause == "key" else None, scheduler.now, duration)
+    elif snooze.pause:
+        scheduler.differences.note_ignored_pause(call)
+    call.snoozes, call.snoozing = call.snoozes + 1, True
+    scheduler.set_timer(call, scheduler.now + duration)
+
+
+def _stall(scheduler: Scheduler, call: LocalCall, failure: Json) -> None:
+    if call.had_fault:  # an operator would retry it after the outage
+        call.tries, call.crashes, call.had_fault = 0, 0, False
+        scheduler.schedule(call)
+    else:
+        call.stalled = f"{failure['type']}: {failure['message']}"
+        scheduler.differences.note_stall(call)
+
+
 def _retry_or_fail(scheduler: Scheduler, call: LocalCall, failure: Json, requested_delay: int = 0) -> None:
-    call.tries += 1
+    call.tries, call.last_error = call.tries + 1, failure
     scheduler.differences.note_failure(call)
     delay = _policies.retry_delay(call.policy, call.tries, failure) if call.policy else None
-    if delay is None:
+    if delay is None and _policies.stalls(call.policy, failure):
+        _stall(scheduler, call, failure)
+    elif delay is None:
         scheduler.fail(call, failure)
     elif delay := requested_delay or delay:
         scheduler.set_timer(call, scheduler.now + 1000 * delay)

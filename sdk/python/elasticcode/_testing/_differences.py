@@ -23,6 +23,8 @@ class Differences:
         self._settings, self._is_crash_test = settings, is_crash_test
         self._found: list[str] = []
         for socket, each in settings.items():
+            if each.get("after_retries", "fail") not in ("fail", "stall"):
+                self._refused(f"to deploy {socket}", [f"after_retries must be fail or stall, not {each['after_retries']!r}"])
             if each.get("cron"):
                 self._refused(f"to deploy {socket}", _cron.problems(str(each["cron"]), str(each.get("timezone", ""))))
 
@@ -40,6 +42,12 @@ class Differences:
 
     def note_failure(self, call: LocalCall) -> None:
         self._used(self._settings_of(call), {"retries"})
+
+    def note_stall(self, call: LocalCall) -> None:
+        self._found.append(f"{call} has stalled: {call.stalled}")
+
+    def note_ignored_pause(self, call: LocalCall) -> None:
+        self._found.append(f"{call.socket}: pause was ignored, because the call has no shared limit")
 
     def note_schedule(self, request: Mapping[str, Any]) -> None:
         self._refused(f"a schedule of {request['socket']}", _refusals.of_schedule(request))

@@ -15,7 +15,8 @@ _BUILTIN_ATTRIBUTES = ("errno", "strerror", "filename", "filename2", "msg", "lin
 
 
 class Stalled(FlowError):
-    """A durable function cannot be replayed, or does I/O.
+    """A durable function cannot be replayed, or does I/O. Or a test waits for a call that has stalled because of
+    `after_retries="stall"`.
 
     A real network would suspend the call until you repair it. `testing.local` raises this error instead.
     """

@@ -31,7 +31,7 @@ class Point(NamedTuple):
 
 class Fault(NamedTuple):
     kind: str
-    choice: int = 0  # which timer expires, or how late a call is
+    choice: int = 0  # which timer or (if negative) deadline expires, or how late a call is
 
 
 class Offer(NamedTuple):

@@ -87,7 +87,7 @@ class FaultyAttempt(Attempt):
         """Yields the faults that can happen at a position."""
         call = self._call
         if position is not STORE:
-            if position is not START and call.attempts - call.tries <= _MAX_CRASHES:
+            if position is not START and call.attempts - call.tries - call.snoozes <= _MAX_CRASHES:
                 yield Fault("crash"), partial(self._stop, "crash", "crashed")
             yield Fault("error"), self._raise
             if seconds(call.policy.get("timelimit", 0)):
@@ -97,15 +97,20 @@ class FaultyAttempt(Attempt):
                 yield Fault("timeout", number), partial(self._expire, owner, scope)
         if (target := _cancellable(call)) is not None:
             yield Fault("cancel"), partial(self._cancel, target)
+        for fault, owner in _deadlines(call).items():
+            if position is not STORE or not 0 < call.expires <= owner.expires:
+                yield fault, partial(self._pass_deadline, owner)
 
     def _stop(self, kind: str, event: str, position: Position | str) -> NoReturn:
         self._log(event, position, kind, self._call)
         self._stopped = kind
+        self._call.had_fault |= kind == "timeout"
         raise Stopped(kind)
 
     def _raise(self, position: Position | str) -> NoReturn:
         self._log("got ConnectionError", position, "error", self._call)
         self._error = ConnectionError("a crash test injected this error")
+        self._call.had_fault = True
         raise self._error
 
     def _expire(self, owner: LocalCall, scope: Scope | None, position: Position | str) -> None:
@@ -122,6 +127,11 @@ class FaultyAttempt(Attempt):
         self._scheduler.inject_cancellation(target, _REASON)
         self._let_ancestors_react(position)
 
+    def _pass_deadline(self, owner: LocalCall, position: Position | str) -> None:
+        self._log(f"{owner.socket} reached its deadline", position, "deadline", owner)
+        self._scheduler.inject_deadline(owner)
+        self._let_ancestors_react(position)
+
     def _let_ancestors_react(self, position: Position | str) -> None:
         if position is not STORE:
             self._scheduler.run_ancestors(self._call)
@@ -135,12 +145,18 @@ class FaultyAttempt(Attempt):
 
 
 def while_suspended(scheduler: Scheduler, call: LocalCall) -> None:
-    """May cancel a durable call, or its ancestor, while it waits only for an event or a timer."""
+    """May cancel a durable call or its ancestor, or let their deadline pass, while it waits only for an event or a timer."""
     plan, target = scheduler.plan, _cancellable(call)
     if plan is None or target is None or call.waits_for or call.execution is None:
         return
-    if plan.choose(call.name, call.socket, "suspended", plan.count(call.name, "suspended"), [Fault("cancel")]) is not None:
-        waited = f"the event {call.awaits[0]['event']}" if call.awaits else "a timer"
+    deadlines = _deadlines(call)
+    fault = plan.choose(call.name, call.socket, "suspended", plan.count(call.name, "suspended"), [Fault("cancel"), *deadlines])
+    waited = f"the event {call.awaits[0]['event']}" if call.awaits else "a timer"
+    if fault in deadlines:
+        owner = deadlines[fault]
+        plan.log.append(Entry(call.name, str(call), f"{owner.socket} reached its deadline", f"during the wait for {waited}", "deadline", owner.socket))
+        scheduler.inject_deadline(owner)
+    elif fault is not None:
         plan.log.append(Entry(call.name, str(call), f"{target.socket} was cancelled", f"during the wait for {waited}", "cancel", target.socket))
         scheduler.inject_cancellation(target, _REASON)
 
@@ -156,6 +172,11 @@ def _timers(call: LocalCall) -> Iterator[tuple[LocalCall, Scope | None]]:
     for child, parent in zip(line, line[1:]):
         yield parent, None
         yield from ((parent, scope) for scope in child.scopes)
+
+
+def _deadlines(call: LocalCall) -> dict[Fault, LocalCall]:
+    """Returns the calls in a call's line whose deadlines can pass. A deadline is both a timeout and a cancellation."""
+    return {Fault(kind, -number): each for number, each in enumerate(_open_line(call), 1) if each.expires and not each.cancelling for kind in ("timeout", "cancel")}
 
 
 def _cancellable(call: LocalCall) -> LocalCall | None:

@@ -16,11 +16,14 @@ from heapq import heapify, heappop, heappush
 from itertools import count
 from typing import Any, Callable, NamedTuple, TypeVar
 
+from .. import _tagging
 from .._durable import _scope
+from .._durable._call_tags import CallTags
 from .._durable._transaction import Activation
 from .._transport import _client, _encoding
+from .._values._time import milliseconds
 from ..call import _local
-from ..errors import NotFound, Refused, RemoteError, remote_error
+from ..errors import FlowError, NotFound, Refused, RemoteError, remote_error
 from . import _check, _policies, _signature
 from ._actor_data import Feed, Maps
 from ._actor_indexes import Indexes
@@ -29,6 +32,7 @@ from ._event_loop import outside_loop
 from ._failures import Stalled
 from ._faults import Entry, Plan
 from ._hooks import Hooks
+from ._limits import Limits
 from ._payloads import Json, answer_of, arguments_of, request_for
 from ._records import ActorKey, Document, LocalCall, Scope
 from ._sockets import Method, is_durable, is_generator, is_readonly
@@ -60,6 +64,7 @@ class Scheduler:
         self.functions, self.events, self.plan = functions, events, plan
         self._run_call, self._settings = run, settings
         self.hooks, self.differences = Hooks(), Differences(settings, plan is not None)
+        self.limits = Limits(settings)
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.states: dict[ActorKey, str] = {}
@@ -83,6 +88,8 @@ class Scheduler:
         with self.lock:
             call = self._create(request, len(self._running))
             self.send(call)
+            if call.limit and request.get("blocking") and (caller := self._running_here()) is not None and caller.limit == call.limit:
+                self.fail(call, {"type": "deadlock", "message": f'{call.socket} needs shared limit "{call.limit}", which its caller holds while it waits for this call'})
             self._drain(call.depth)
             return call
 
@@ -138,7 +145,7 @@ class Scheduler:
             with self.lock:
                 self._drain(len(self._running), late=True)
                 for _ in range(_MAX_TIMERS if retries else 0):
-                    if not any(call.attempts and self._is_live(due, call) for due, _, call in self._timers):
+                    if not any(call.attempts and not call.snoozing and call.outcome is None and call.deadline == due for due, _, call in self._timers):
                         return
                     self._fire()
                     self._drain(len(self._running), late=True)
@@ -185,11 +192,10 @@ class Scheduler:
         positional, named = arguments_of(request, json.loads)
         if not (is_step and is_plain) and (reason := _signature.misfit(function, call.socket, positional, named)):  # such a step raises TypeError
             raise Refused(reason)
-        if self.plan is not None:
-            settings = self._settings.get(call.socket, {})
-            call.policy = _policies.merged(settings, request.get("policy", {}))
-            if (key := _policies.ordering_key(settings, function, request)) is not None:
-                call.mailbox = call.socket, key
+        settings = self._settings.get(call.socket, {})
+        call.policy, call.tags.hidden = _policies.merged(settings, request.get("policy", {}), self.plan is not None), bool(settings.get("cache"))
+        if self.plan is not None and (key := _policies.ordering_key(settings, function, request)) is not None:
+            call.mailbox = call.socket, key
         if isinstance(function, Method):
             actor_id = positional.pop(0) if positional else named.pop("actor_id")
             if type(actor_id) not in (str, int) or len(str(actor_id).encode()) > _MAX_ACTOR_ID:
@@ -198,14 +204,23 @@ class Scheduler:
             call.mailbox = None if is_readonly(function) else call.key
         if not is_plain:
             call.args = _encoding.encode([*positional, named])
+        call.mailbox_key = call.key[1] if call.key else _policies.mailbox_key(settings, function, request)
+        if not is_durable(function):
+            self._set_limit(call, settings.get("shared_limit"))
         return call
+
+    def _set_limit(self, call: LocalCall, limit: object) -> None:
+        if limit:
+            call.limit, tag = str(limit), self.limits[str(limit)].per_tag
+            call.limit_key = call.tags.sent().get(tag, "") if tag else call.mailbox_key
 
     def child(self, parent: LocalCall, request: Json) -> LocalCall | Json:
         """Returns the call for a request of a method or turn, or the failure that rejects it."""
         if request["kind"] == "step":
-            return self._step(parent, request["target"], request.get("policy", {}))
+            return self._step(parent, request)
         *positional, named = request["args"]
         fields: Json = {"delay": request.get("delay", 0), "notBefore": request.get("not_before", 0), "tags": request.get("tags", ())}
+        fields.update(parent.tags.inherited(request.get("run_tags", ())), priority=request.get("priority", 0))
         try:
             if request["kind"] == "call":
                 fields.update(request_for(request["target"], positional, named))
@@ -213,25 +228,27 @@ class Scheduler:
                 fields.update(unwrapped)
             else:
                 fields.update(workflow=json.dumps(request["tree"]), **({"data": json.dumps(positional[0])} if positional else {}))
+            fields["policy"] = {**fields.get("policy", {}), **_policies.from_api(request.get("policy", {}))}
             return self._create(fields, parent.depth, parent)
         except (NotFound, Refused) as error:
             return {"type": "no_socket" if isinstance(error, NotFound) else "invalid", "message": str(error)}
 
-    def _step(self, parent: LocalCall, name: str, policy: Json) -> LocalCall | Json:
+    def _step(self, parent: LocalCall, request: Json) -> LocalCall | Json:
         """Returns the call for a durable function's step."""
-        options = _policies.from_api(policy)
+        name, options = request["target"], _policies.from_api(request.get("policy", {}))
         try:
             _check.check_policy(options)
         except Refused as error:
             return {"type": "invalid", "message": str(error)}
-        call = self.new_call({"socket": f"{parent.socket}/{name}", "policy": options}, parent.depth, parent)
-        call.socket, call.step_name = parent.socket, name
-        if self.plan is not None:
-            call.policy = _policies.merged({}, options)
+        inherited = {**parent.tags.inherited(request.get("run_tags", ()), by_step=True), "priority": parent.request.get("priority", 0)}
+        call = self.new_call({"socket": f"{parent.socket}/{name}", "policy": options, **inherited}, parent.depth, parent)
+        call.socket, call.step_name, call.mailbox_key = parent.socket, name, parent.mailbox_key
+        call.policy = _policies.merged({"after_retries": parent.policy.get("after_retries")}, options, self.plan is not None)
+        self._set_limit(call, request.get("shared_limit") or self._settings.get(parent.socket, {}).get("shared_limit"))
         return call
 
     def start_step(self, workflow: LocalCall, request: Json, path: str, scopes: tuple[Scope, ...]) -> LocalCall:
-        step = self._create(request, len(self._running) if self.plan is None else workflow.depth, workflow, is_step=True)
+        step = self._create({**request, **workflow.tags.inherited()}, len(self._running) if self.plan is None else workflow.depth, workflow, is_step=True)
         step.path, step.scopes = path, scopes
         workflow.waits_for.append(step)
         self.send(step)
@@ -249,6 +266,10 @@ class Scheduler:
     # Mailboxes and timers
 
     def _enter(self, call: LocalCall) -> None:
+        call.entered = True
+        if period := milliseconds(call.policy.get("deadline", 0), "deadline"):
+            call.expires = self.now + 1000 * period
+            heappush(self._timers, (call.expires, next(self._order), call))
         if call.mailbox is None:
             self.schedule(call)
             return
@@ -316,16 +337,31 @@ class Scheduler:
 
     @staticmethod
     def _is_live(due: int, call: LocalCall) -> bool:
-        return call.outcome is None and call.deadline == due
+        return call.outcome is None and due in (call.deadline, call.expires)
 
     def _is_reminder(self, call: LocalCall) -> bool:
-        return call.key is not None and call.execution is None and not call.attempts and self._reminders.get(call.key, {}).get(call.socket) is call
+        return call.key is not None and not call.entered and self._reminders.get(call.key, {}).get(call.socket) is call
 
     def _fire(self) -> None:
         due, _, call = heappop(self._timers)
-        if self._is_live(due, call):
-            self.now, call.deadline = max(self.now, due), 0
-            (self._enter if call.execution is None and not call.attempts else self.schedule)(call)
+        if not self._is_live(due, call):
+            return
+        self.now = max(self.now, due)
+        if due == call.expires:
+            call.expires, call.overdue = 0, not call.cancelling and call.aborted is None and call.ending is None
+            self.stop(call, "the deadline has passed", False)
+        else:
+            call.deadline = 0
+            (self.schedule if call.entered else self._enter)(call)
+
+    def _wake_limit(self, name: str) -> None:
+        """Schedules the call that a shared limit admits next."""
+        if (start := self.limits[name].next(self.now)) is None:
+            return
+        if start[1] > self.now:
+            self.set_timer(*start)
+        else:
+            self.schedule(start[0])
 
     # Running
 
@@ -333,7 +369,7 @@ class Scheduler:
         """Like wait(), but returns False if the call is stuck."""
         fired = 0
         while call.outcome is None and not (once and fired):
-            if call.stalled:
+            if call.stalled and call.execution is not None:  # a deadline can still end any other call
                 raise Stalled(call.stalled)
             if self._ready:
                 self._run(self._deepest(len(self._running)) or self._ready[0])
@@ -356,7 +392,12 @@ class Scheduler:
             self.schedule(step.parent)
         return bool(steps)
 
-    def why_stuck(self, call: LocalCall) -> Refused:
+    def why_stuck(self, call: LocalCall) -> FlowError:
+        needed = [call]
+        for each in needed:  # the list grows during the loop
+            if each.stalled and each.execution is None:
+                return Stalled(f"{each} has stalled: {each.stalled}")
+            needed += [other for other in (*each.waits_for, *list(self._mailbox_of(each))[:1]) if other.outcome is None and other not in needed]
         obstacle = "it waits for a call that cannot run, or it never ends; to let some time pass, use advance()"
         if waiting := next((other for other in self.calls.values() if other.awaits), None):
             obstacle = f"{waiting.socket} waits for the event {waiting.awaits[0]['event']}; call answer() on its Result first, or pass events=… to testing.local"
@@ -384,12 +425,28 @@ class Scheduler:
         else:
             self._ready.remove(ready)
             heapify(self._ready)
-        ready.call.scheduled = False
-        if ready.call.outcome is None:
-            self._run_call(self, ready.call)
+        call = ready.call
+        call.scheduled = False
+        if call.outcome is not None:
+            return
+        if call.limit and call.document is None:
+            is_admitted = self.limits[call.limit].acquire(call, self.now)
+            self._wake_limit(call.limit)
+            if not is_admitted:
+                return
+            call.deadline = 0
+        call.started = True
+        self._run_call(self, call)
+
+    def leave_limit(self, call: LocalCall) -> None:
+        if call.limit:
+            self.limits[call.limit].release(call)
+            self._wake_limit(call.limit)
 
     def _blocks(self, running: LocalCall, call: LocalCall) -> bool:
         mailbox = self._mailbox_of(call)
+        if running.limit and any(each.limit == running.limit and each.outcome is None and call in each.line() for each in self.calls.values()):
+            return True
         return any(ancestor is call or ancestor in mailbox for ancestor in running.line())
 
     @contextlib.contextmanager
@@ -403,7 +460,7 @@ class Scheduler:
             self._running.remove(call)
             self.lock.notify_all()
 
-    def unlocked(self, call: LocalCall, run: Callable[[], T]) -> T:
+    def unlocked(self, call: LocalCall, run: Callable[[], T], tags: CallTags = _tagging.NONE) -> T:
         """Runs a call's user code."""
         variables = {"FLOW_CALL": call.id, "FLOW_TRACKING": call.tracking, "FLOW_SOCKET": call.socket, "FLOW_ATTEMPT": str(call.attempts or 1)}
         fields = {
@@ -411,6 +468,7 @@ class Scheduler:
             "path": call.path or "",
             "stepName": call.step_name,
             "tries": call.tries,
+            "snoozes": call.snoozes,
             "crashes": call.crashes,
             "maxRetries": call.policy.get("retries", 0),
         }
@@ -418,6 +476,7 @@ class Scheduler:
         for variable, value in self.hooks.variables.items():
             context.run(variable.set, value)
         context.run(_scope.current.set, None)
+        context.run(_tagging.replace, tags)
         context.run(_local.set, {**variables, **{name: str(value) for name, value in fields.items()}})
         with self.running(call):
             self.lock.release()
@@ -452,6 +511,10 @@ class Scheduler:
         self._has_injected_cancellation = True
         self.stop(call, reason, False)
 
+    def inject_deadline(self, call: LocalCall) -> None:
+        self._has_injected_cancellation = True
+        self.skip_to(call.expires)
+
     def conclude(self, workflow: LocalCall) -> None:
         """Ends a workflow that has its outcome, once all its steps have stopped."""
         if workflow.ending is None or any(step.outcome is None and not step.stuck for step in workflow.waits_for):
@@ -463,8 +526,11 @@ class Scheduler:
         self.end(call, {"state": "failed", "error": failure})
 
     def end(self, call: LocalCall, outcome: Json) -> None:
+        if call.overdue and outcome["state"] != "finished":
+            outcome = _after_deadline(call, outcome)
         call.outcome, call.awaits = {"id": call.id, "attempts": call.attempts or 1, "artifacts": json.dumps(call.artifacts), **kind_of(call), **outcome}, []
         self.fail_asks(call)
+        self.leave_limit(call)
         if call in (mailbox := self._mailbox_of(call)):
             held = mailbox[0] is call
             mailbox.remove(call)
@@ -485,7 +551,7 @@ class Scheduler:
             self.bury(call)
 
     def bury(self, call: LocalCall) -> None:
-        if call.outcome is not None and call.outcome["state"] == "failed" and not call.step_name and not call.is_ask:
+        if call.outcome is not None and call.outcome["state"] in ("failed", "expired") and not call.step_name and not call.is_ask:
             self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))
 
     # Actors
@@ -567,6 +633,13 @@ class Scheduler:
 
 def kind_of(call: LocalCall) -> dict[str, str]:
     return {"kind": "FUNCTION_GENERATOR"} if is_generator(call.function) else {}
+
+
+def _after_deadline(call: LocalCall, outcome: Json) -> Json:
+    if not call.started:
+        return {"state": "expired", "error": {"type": "expired", "message": "the call did not start before its deadline"}}
+    cause = outcome["error"] if outcome["state"] == "failed" else call.last_error
+    return {"state": "failed", "error": {"type": "deadline", "message": "the call did not complete before its deadline", "cause": cause}}
 
 
 def _unwrap(tree: Any) -> Json | None:

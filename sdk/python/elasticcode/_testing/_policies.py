@@ -1,4 +1,4 @@
-"""Retry policies and ordering settings, which testing.local applies only in crash tests."""
+"""Policies and ordering settings. testing.local applies retries, time limits and ordering only in crash tests."""
 
 from __future__ import annotations
 
@@ -12,23 +12,23 @@ from .._values._time import milliseconds
 from ._failures import type_name
 from ._payloads import Json, arguments_of
 
-NAMES = ("retries", "retry_delay", "timelimit", "no_retry")
+NAMES = ("retries", "retry_delay", "timelimit", "no_retry", "after_retries", "deadline")
 _MAX_BACKOFF = 3_600_000  # milliseconds
 
 
-def merged(settings: Mapping[str, Any], own: Mapping[str, Any]) -> Json:
+def merged(settings: Mapping[str, Any], own: Mapping[str, Any], is_crash_test: bool = True) -> Json:
     """Returns a call's policy. Its own options override the socket's settings, and add to no_retry."""
     kinds = settings.get("no_retry", ())
     kinds = [kinds] if isinstance(kinds, (str, type)) else kinds
     names = [kind if isinstance(kind, str) else type_name(kind) for kind in kinds]
     declared = {name: settings[TASK[name]] for name in NAMES if TASK[name] in settings}
-    return {**declared, **own, "no_retry": [*names, *own.get("no_retry", ())]}
+    return {**declared, **own, "no_retry": [*names, *own.get("no_retry", ())], **({} if is_crash_test else {"retries": 0})}
 
 
 def from_api(policy: Mapping[str, Any]) -> Json:
     """Converts a StepPolicy to the options that a user writes."""
-    durations = {name: policy[field] / 1000 for name, field in (("retry_delay", "retrydelay"), ("timelimit", "timelimit")) if field in policy}
-    return {**durations, **{name: policy[field] for name, field in (("retries", "retries"), ("no_retry", "noRetry")) if field in policy}}
+    durations = {name: policy[field] / 1000 for name, field in (("retry_delay", "retrydelay"), ("timelimit", "timelimit"), ("deadline", "deadline")) if field in policy}
+    return {**durations, **{name: policy[field] for name, field in (("retries", "retries"), ("no_retry", "noRetry"), ("after_retries", "afterRetries")) if field in policy}}
 
 
 def retry_delay(policy: Mapping[str, Any], tries: int, failure: Json) -> int | None:
@@ -36,6 +36,11 @@ def retry_delay(policy: Mapping[str, Any], tries: int, failure: Json) -> int | N
     if tries > policy.get("retries", 0) or _matches(failure, policy["no_retry"]):
         return None
     return min(milliseconds(policy.get("retry_delay", 0), "retry_delay") << min(tries - 1, 32), _MAX_BACKOFF)
+
+
+def stalls(policy: Mapping[str, Any], failure: Json) -> bool:
+    """Reports whether a call without a retry left stalls instead of failing."""
+    return policy.get("after_retries") == "stall" and not _matches(failure, policy["no_retry"])
 
 
 def _matches(failure: Json, kinds: list[str]) -> bool:
@@ -51,6 +56,12 @@ def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], requ
         return ""
     if "per" not in settings or settings.get("key_concurrency") != 1:
         return None
+    return mailbox_key(settings, function, request)
+
+
+def mailbox_key(settings: Mapping[str, Any], function: Callable[..., Any], request: Mapping[str, Any]) -> str:
+    if not settings.get("per"):
+        return ""
     try:
         return str(key_in(bound_arguments(function, request), settings["per"]))
     except (TypeError, LookupError):

@@ -174,7 +174,7 @@ class _Replay:
     def run(self) -> Any:
         call = self._recording["call"]
         _local.set({**call, "FLOW_CALL": call["id"], "FLOW_TRACKING": call["tracking"], "FLOW_SOCKET": call["socket"], "FLOW_ATTEMPT": str(call["attempts"])})
-        _tagging.replace(CallTags(call))
+        _tagging.replace(CallTags(self._context))
         _local_checkpoints.set(self)
         _local_artifacts.set({})
         if is_durable(self._found):
@@ -266,7 +266,7 @@ class _Replay:
             self._types.check_result,
             subject=self._context.get("subject", ""),
             written=self._written,
-            tags=self._recording["call"],
+            tags=self._context,
         )
         execution, turn = Execution(program, turn["seed"], turn.get("version", 1)), _codec.loads(json.dumps(turn))
         try:

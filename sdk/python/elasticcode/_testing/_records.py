@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from .._durable._replay import CheckedExecution
 from ._payloads import Json, arguments_of
+from ._tags import StoredTags
 
 ActorKey = tuple[str, str]  # the class's name and the actor's ID
 
@@ -44,13 +45,24 @@ class LocalCall:
         self.scheduled = False
         self.thread = 0  # that is running it
         self.waits_for: list[LocalCall] = []  # the children that it awaits, its open steps, or the call that it blocks on
-        self.deadline = 0
+        self.deadline = 0  # of its timer
+        self.entered = False  # it has become due
+        self.expires = 0  # the time of the deadline in its policy
+        self.overdue = False  # that deadline has stopped it
+        self.started = False
+        self.tags = StoredTags(request)
+        self.limit = self.limit_key = ""  # its shared limit
+        self.mailbox_key = ""
         self.every = 0  # of a reminder, in milliseconds
         self.is_ask = False  # only a reply completes it
         # Of a plain function or method:
-        self.policy: Json = {}  # applies only in a crash test
+        self.policy: Json = {}  # it has retries and a time limit only in a crash test
         self.attempts = 0
         self.tries = 0  # attempts that failed
+        self.snoozes = 0
+        self.snoozing = False
+        self.last_error: Json | None = None
+        self.had_fault = False  # a crash test has failed one of its attempts
         self.crashes = 0  # since the last checkpoint
         self.aborted: str | None = None  # the reason of a cancellation that arrived during an attempt
         self.items: list[str] = []

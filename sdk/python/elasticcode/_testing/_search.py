@@ -17,7 +17,7 @@ _REORDER_RATES = (0.0, 0.2, 0.5)
 _MAX_RATE = 0.3
 _MAX_LINES = 20  # of a log that is printed in full
 _CONTEXT = 2  # lines around each fault of a longer log
-_VERBS = {"error": "got ConnectionError", "timeout": "timed out", "cancel": "was cancelled", "reorder": "was delayed"}
+_VERBS = {"error": "got ConnectionError", "timeout": "timed out", "cancel": "was cancelled", "deadline": "reached its deadline", "reorder": "was delayed"}
 
 
 class Verdict(NamedTuple):

@@ -50,6 +50,7 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
         describe=failure_of,
         maps=scheduler.maps[call.key].info() if call.key else (),
         subject=subject_of(call.request) if call.key else "",
+        tags=call.tags.context(),
     )
     seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
     return CheckedExecution(program, seed, VERSION)
@@ -63,11 +64,13 @@ def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
     call.inputs, call.awaits, call.waits_for = [], [], []
     try:
         ending = scheduler.unlocked(call, lambda: outside_loop(lambda: execution.run(turn)))
+        changes = json.loads(ending.changes)
+        _check_limits(scheduler, changes)
     except Stall as stall:
         call.stalled = f"{call.socket}: {stall}"
         outside_loop(execution.discard)
         raise Stalled(call.stalled) from None
-    changes = json.loads(ending.changes)
+    call.tags.change(execution.tags.changes)
     call.items += map(_compact, changes.get("items", ()))
     for request in changes.get("requests", ()):
         _request(scheduler, call, request)
@@ -82,6 +85,12 @@ def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
     scheduler.end_deadlock(call)
     if call.inputs or changes.get("more") or 0 < call.deadline <= scheduler.now:
         scheduler.schedule(call)
+
+
+def _check_limits(scheduler: Scheduler, changes: Json) -> None:
+    for request in changes.get("requests", ()):
+        if "shared_limit" in request and request["shared_limit"] not in scheduler.limits.declared:
+            raise Stall("missing_code", f'step {request["target"]}: shared limit "{request["shared_limit"]}" is not declared')
 
 
 def _request(scheduler: Scheduler, call: LocalCall, request: Json) -> None:

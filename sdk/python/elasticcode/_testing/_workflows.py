@@ -103,7 +103,7 @@ class _Workflow:
     def _step(self, part: Json, args: list[Any], named: Json, path: str, scopes: Scopes) -> Running:
         policy = {name: part[name] for name in _policies.NAMES if name in part}
         try:
-            step = self._scheduler.start_step(self._call, {**request_for(part["run"], args, named), "policy": policy}, path, scopes)
+            step = self._scheduler.start_step(self._call, {**request_for(part["run"], args, named), "policy": policy, "priority": part.get("priority", 0)}, path, scopes)
         except Refused as refusal:
             raise _Failed("invalid", str(refusal), path) from None
         while step.outcome is None and not step.stuck:

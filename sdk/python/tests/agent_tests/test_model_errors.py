@@ -12,7 +12,7 @@ from local import result_of
 from model_server import ModelServer
 from scripts import DONE, LIMITED, OVERLOADED, Reply, World
 
-from elasticcode import RemoteError, openai_agents, this_call
+from elasticcode import Limit, RemoteError, openai_agents, this_call
 from elasticcode._agents import _streams
 from elasticcode.pydantic_ai import Durability
 
@@ -51,6 +51,12 @@ def test_a_retry_waits_as_long_as_the_provider_asks(ask: Any) -> None:
 @pytest.mark.parametrize("reply", [Reply("no", status=400), Reply("no", status=401), Reply("no", status=500, headers={"X-Should-Retry": "false"})])
 def test_a_permanent_error_is_not_retried(ask: Any, reply: Reply) -> None:
     assert ask(reply, DONE, retries=3) == [[reply.status, "no"], 0]
+
+
+def test_a_request_with_a_shared_limit_snoozes_without_retries(ask: Any) -> None:
+    limited, limit = replace(LIMITED, headers={"Retry-After": "15"}), Limit("model")
+    assert ask(limited, limited, DONE, shared_limit=limit) == [DONE.text, 30]
+    assert ask(Reply("no", status=400, headers={"Retry-After": "15"}), shared_limit=limit) == [[400, "no"], 0]
 
 
 def test_a_large_error_loses_only_its_body(ask: Any) -> None:

@@ -26,7 +26,7 @@ from celery import Celery, beat, chord, exceptions, group, schedules  # noqa: E4
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, testing  # noqa: E402
+from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, run_tags, testing  # noqa: E402
 from elasticcode._background import _mux, _outbox  # noqa: E402
 from elasticcode._calls import _dispatch  # noqa: E402
 from elasticcode._celery import _beat, _broker, _groups, _pending, _prefetch, _store  # noqa: E402
@@ -191,6 +191,33 @@ class Tasks(unittest.TestCase):
         result = shop.flaky.delay()
         self.assertEqual(result.get(TIMEOUT), 2)
         until(lambda: [call["state"] for call in calls_of(result.id)] == ["finished"] * 3)
+
+    def test_run_tags_follow_a_canvas_and_a_revocation(self):
+        with run_tags(tenant="a"):
+            result = (group(shop.add.s(1, 2), shop.add.s(3, 4)) | shop.same.s() | shop.tenant.s()).delay()
+            delayed = shop.tenant.apply_async(countdown=3600)
+        with run_tags(tenant="b"):
+            delayed.revoke()
+        self.assertEqual(result.get(TIMEOUT), "a")
+        self.assertEqual([call["runTags"] for call in calls_of(delayed.id)], [["tenant=a"]] * 2)
+
+    def test_a_task_that_is_published_during_a_group_keeps_its_run_tags(self):
+        results = []
+
+        def members():
+            for tenant in "abcd":
+                with run_tags(tenant=tenant):
+                    results.append(shop.tenant.delay())
+                yield shop.tenant.s()
+
+        self.assertEqual(group(members()).delay().get(TIMEOUT), [None] * 4)
+        self.assertEqual([result.get(TIMEOUT) for result in results], list("abcd"))
+
+    def test_a_snooze_fails_the_call_like_its_task(self):
+        result = shop.snoozes.delay()
+        until(lambda: calls_of(result.id)[0]["state"] == "failed")
+        self.assertIn("use self.retry", calls_of(result.id)[0]["error"]["message"])
+        self.assertEqual(result.state, "FAILURE")
 
     def test_an_expired_task_is_revoked(self):
         self.assertRaises(exceptions.TaskRevokedError, shop.add.apply_async((1, 2), expires=0).get, TIMEOUT)

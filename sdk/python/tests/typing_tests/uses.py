@@ -9,7 +9,7 @@ from typing import Any, Optional
 
 from typing_extensions import assert_type
 
-from elasticcode import Actor, Event, Result, Retry, Socket, Tree, actor, durable, event, expr, parallel, pipeline, sleep, step, task, upload
+from elasticcode import Actor, Event, Limit, Result, Retry, Snooze, Socket, Tree, actor, durable, event, expr, parallel, pipeline, run_tags, sleep, step, task, this_call, upload
 
 DAY = timedelta(days=1)
 
@@ -85,6 +85,19 @@ def options() -> None:
     durable(retries=1)  # wrong
     actor(expires=DAY)  # wrong
     raise Retry(after=DAY)
+
+
+async def outages() -> None:
+    limit = Limit("a", concurrency=2, rate_limit="1/s")
+    task(added, shared_limit=limit, after_retries="stall", deadline=DAY)
+    with run_tags({"a.b": None}, tenant=1):
+        assert_type(await step("a", count, shared_limit=limit, after_retries="stall", deadline=DAY), int)
+    assert_type(this_call().tags["tenant"], str)
+    this_call().tags["stage"] = "a"  # wrong
+    price.options(shared_limit=limit)  # wrong
+    price.options(after_retries="pause")  # wrong
+    Snooze(after=DAY, pause=True)  # wrong
+    raise Snooze(after=DAY, pause="key")
 
 
 def workflows() -> None:

@@ -63,6 +63,16 @@ def add(a, b):
 
 
 @app.task
+def tenant(*_):
+    return elasticcode.this_call().tags.get("tenant")
+
+
+@app.task
+def snoozes():
+    raise elasticcode.Snooze(after="1h")
+
+
+@app.task
 def same(value):
     return value
 

@@ -1,0 +1,41 @@
+"""The tags of a call in testing.local."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from .._tagging import MAX_TAGS, applied
+
+
+class StoredTags:
+    def __init__(self, request: Mapping[str, Any]) -> None:
+        self._ordinary: list[str] = sorted(request.get("tags", ()))
+        self._run: list[str] = request.get("runTags", [])
+        self._own: dict[str, str] = {}
+        self.hidden = False  # from the code of a cached function
+
+    def sent(self) -> dict[str, str]:
+        return applied({}, _parsed([*self._run, *self._ordinary]))
+
+    def all(self) -> set[str]:
+        return {f"{key}={value}" for key, value in {**self._own, **self.sent()}.items()}
+
+    def context(self) -> dict[str, Any]:
+        """Returns the tags as a worker receives them."""
+        return {} if self.hidden else {"tags": _parsed(self._ordinary), "run_tags": _parsed(self._run)}
+
+    def inherited(self, differences: Iterable[str] = (), by_step: bool = False) -> dict[str, Any]:
+        """Returns the fields of the request for a child. differences are those of the blocks around it."""
+        changes = _parsed(differences)
+        ordinary = [tag for tag in self._ordinary if tag.partition("=")[0] not in changes and not self.hidden]
+        run = [f"{key}={value}" for key, value in applied(self.context().get("run_tags", {}), changes).items()]
+        return {"runTags": run, "tags": ordinary} if by_step else {"runTags": run}
+
+    def change(self, changes: Mapping[str, str | None]) -> None:
+        """Stores what an attempt or turn has set. Like a node, it drops the excess."""
+        self._own = dict(list(applied(self._own, changes).items())[:MAX_TAGS])
+
+
+def _parsed(tags: Iterable[str]) -> dict[str, str | None]:
+    return {key: value if sign else None for key, sign, value in (tag.partition("=") for tag in tags)}
