@@ -109,6 +109,7 @@ type Client struct {
 	settled atomic.Bool // a node was chosen to begin with
 
 	hasPolicies atomic.Bool // see checkPolicies
+	hasRunTags  atomic.Bool // see checkRunTags
 
 	mu        sync.Mutex
 	addresses []string

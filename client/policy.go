@@ -10,6 +10,9 @@ import (
 // checkPolicies rejects a request with a policy or a batch with named arguments, unless the network
 // supports them. An older node would ignore these fields and accept the calls without them.
 func (c *Client) checkPolicies(ctx context.Context, request any) error {
+	if err := c.checkRunTags(ctx, request); err != nil {
+		return err
+	}
 	if !needsPolicies(request) || c.hasPolicies.Load() {
 		return nil
 	}

@@ -33,6 +33,8 @@ func checkText(m *messages.RunRequest) error {
 	check("Order", m.Order...)
 	check("Traceparent", m.Traceparent)
 	check("Tags", m.Tags...)
+	check("RunTags", m.RunTags...)
+	check("ProtectedTags", m.ProtectedTags...)
 	check("Policy.NoRetry", m.Policy.GetNoRetry()...)
 	if field != "" {
 		return messages.Errorf(messages.Invalid, "send", "call", "the field %s is not valid UTF-8", field)

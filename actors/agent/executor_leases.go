@@ -140,15 +140,17 @@ func (e *executor) finishOne(c actor.Context, d *Done, awaited time.Duration) {
 	default:
 		m := &messages.Complete{
 			Outcome: d.Outcome, Result: d.Result, Workflow: d.Tree, Routed: d.Routed, Output: d.Output, Failure: d.Failure, Log: d.Log, Started: d.Started, Ended: d.Ended,
-			Changes: d.Changes, Progress: d.Progress,
+			Changes: d.Changes, Progress: d.Progress, SetTags: d.SetTags,
 		}
+		e.checkTagLevel(l, m)
+		refused := m.Outcome != d.Outcome
 		l.reads.amend(m)
 		one := e.completeWithBlobs(c.Self(), l.attempt, m, e.blobsOf(l, d, m))
 		one.processor, one.commit = e.job.processor, l.start.Commit
 		if !e.claimTurn(l, one) && e.holdsOutcome(l) {
 			one.holdUntil = time.Now().Add(maxHold)
 		}
-		if e.home.active && l.isPlainMethod() && len(d.Changes.GetState()) > 0 {
+		if e.home.active && l.isPlainMethod() && !refused && len(d.Changes.GetState()) > 0 {
 			e.home.wrote(l, d.Changes)
 		}
 	}

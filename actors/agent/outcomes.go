@@ -202,6 +202,9 @@ func weight(c *messages.Complete) int {
 	for _, why := range c.Restarts {
 		n += len(why)
 	}
+	for _, tag := range c.SetTags {
+		n += len(tag)
+	}
 	for _, r := range c.Routed {
 		n += len(r.Name) + len(r.Value)
 	}

@@ -83,6 +83,11 @@ func (s sourceSocket) Enqueue(r *messages.RunRequest, key, owner string) (*messa
 	return target.Enqueue("call", s.Socket, r, key, owner)
 }
 
+func (s sourceSocket) ValidRunTags(r *messages.RunRequest) *messages.RunTags {
+	tags, _ := s.RunTags("call", r.GetRunTags(), r.GetProtectedTags()) // Enqueue reports the error
+	return tags
+}
+
 func (s sourceSocket) IsMethod() bool { return s.Lane() != s.ID }
 
 // connection returns the settings of a connection, with the values of its secrets.

@@ -67,6 +67,7 @@ type requestFrame struct {
 	Delay     int64             `json:"delay"`
 	NotBefore int64             `json:"not_before"`
 	Tags      []string          `json:"tags"`
+	RunTags   []string          `json:"run_tags"`
 	Policy    json.RawMessage   `json:"policy"`
 	Of        uint32            `json:"of"`
 	Digest    string            `json:"digest"`
@@ -129,7 +130,7 @@ func onlyState(text []byte) (state []byte, ok bool) {
 
 func (f *requestFrame) decode() (r *messages.Request, err error) {
 	r = &messages.Request{Number: f.Number, Target: f.Target, Ordinal: f.Ordinal, Line: f.Line, Awaited: f.Awaited, Of: f.Of,
-		Priority: f.Priority, Delay: f.Delay, NotBefore: f.NotBefore, Tags: f.Tags, Event: f.Event, Path: f.Path, Refusal: f.Refusal}
+		Priority: f.Priority, Delay: f.Delay, NotBefore: f.NotBefore, Tags: f.Tags, RunTags: f.RunTags, Event: f.Event, Path: f.Path, Refusal: f.Refusal}
 	switch f.Kind {
 	case "call":
 	case "workflow":

@@ -17,17 +17,19 @@ import (
 const contextPrefix = "@"
 
 func hasContext(w *Work) bool {
-	return w.Kind != messages.FunctionKind_FUNCTION_PLAIN || len(w.Checkpoint) > 0
+	return w.Kind != messages.FunctionKind_FUNCTION_PLAIN || len(w.Checkpoint)+len(w.Tags) > 0 || w.RunTags != nil
 }
 
 func appendContext(b []byte, w *Work) []byte {
 	b = appendString(append(b, `{"kind":`...), w.Kind.Word())
 	b = rawMember(b, "checkpoint", w.Checkpoint)
+	b = appendTags(b, w.Tags, w.RunTags)
 	step := w.Turn.GetStep()
 	if step != nil {
 		b = appendString(append(member(b, "step"), `{"name":`...), step.Name)
 		b = stringMember(b, "parent", messages.CallIDFrom(step.Parent).String())
 		b = stringMember(b, "kind", step.Kind.Word())
+		b = appendTags(b, step.Tags, step.RunTags)
 		b = append(intMember(b, "request", int64(step.Request)), '}')
 	}
 	if w.Kind.Method() || step.GetKind().Method() {

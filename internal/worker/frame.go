@@ -64,6 +64,8 @@ const (
 	frameMapPage byte = 20 // to the worker: sequence number, and the entries of that range as JSON
 
 	frameWarning byte = 21 // from the worker: the text of a Warning
+
+	frameTags byte = 24 // from the worker: sequence number, and the changes to the call's set tags as JSON
 )
 
 const (
@@ -315,6 +317,8 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size >= 1+blobHeader && size <= 1+blobHeader+blobChunk
 	case frameChanges, frameProgress, frameArtifacts, frameReadMap:
 		fits = size >= 1+8
+	case frameTags:
+		fits = size >= 1+8 && size <= 1+8+maxTagChanges
 	case frameAppend:
 		fits = size >= 1+appendHeader
 	case frameResult:

@@ -25,6 +25,9 @@ func Fetch(ctx context.Context, net *client.Client, id string) (*messages.Record
 		return nil, err
 	}
 	own.Call.Arguments, own.Call.MailboxKey, own.Call.Tags = r.Call.Arguments, r.Call.MailboxKey, r.Call.Tags // the tags have the subject
+	if len(r.Tags) > 0 && len(own.Tags)+len(own.RunTags) > 0 {                                                // an older step has no tags of its own
+		own.Call.Tags = own.Tags
+	}
 	r.Call, r.Code, r.Checkpoint, r.OpenTurn = own.Call, own.Code, own.Checkpoint, nil
 	turn, _ := requestOf(r)
 	if turn == 0 {
@@ -87,7 +90,7 @@ func Work(r *messages.Recording, purpose Purpose) (worker.Work, error) {
 	w := worker.Work{
 		Call: id, Tracking: tracking, Attempt: max(call.Attempts, 1), Function: r.Function, Socket: call.Socket, Arguments: call.Arguments,
 		Kind: call.Kind, ActorID: call.MailboxKey, Subject: messages.SubjectOf(call.Tags), State: []byte(r.State),
-		Tries: earlierTries(call), Crashes: call.Crashes, Lost: call.Lost,
+		Tries: earlierTries(call), Crashes: call.Crashes, Lost: call.Lost, Tags: r.Tags, RunTags: runTags(r.RunTags),
 	}
 	if w.MaxRetries = max(w.Tries, uint32(call.MaxRetries)); r.Code.GetApp() == messages.AppCelery {
 		w.Attempt = 1 // a later attempt only reports the failure of an earlier one
@@ -133,11 +136,22 @@ func turnStart(r *messages.Recording, purpose Purpose) *messages.TurnStart {
 func stepStart(r *messages.Recording) (*messages.TurnStart, error) {
 	parent, err := messages.ParseCallID(r.Call.Parent)
 	turn, request := requestOf(r)
+	step := &messages.StepStart{Parent: parent.Bytes(), Request: request, Name: r.Call.StepName, RunTags: runTags(r.Call.RunTags)}
+	if len(r.Tags) > 0 {
+		step.Tags = r.Call.Tags
+	}
 	return &messages.TurnStart{
 		Turn: &messages.Turn{Number: turn + 1}, History: r.Turns, Seed: r.Seed, Round: r.Round, Version: r.Version, Runtime: r.Runtime,
 		Tag:  1, // lets the runner continue a replay that has several frames
-		Step: &messages.StepStart{Parent: parent.Bytes(), Request: request, Name: r.Call.StepName},
+		Step: step,
 	}, err
+}
+
+func runTags(pairs []string) *messages.RunTags {
+	if len(pairs) == 0 {
+		return nil
+	}
+	return &messages.RunTags{Pairs: pairs}
 }
 
 // finalTurn returns the last turn of a completed durable call, or nil. The function may have ended in it.

@@ -53,6 +53,9 @@ func CallDocument(c *messages.CallInfo) document.Object {
 	if len(c.Tags) > 0 {
 		d = append(d, document.Member{Name: "tags", Value: json.RawMessage(messages.TagsJSON(c.Tags))})
 	}
+	if len(c.RunTags) > 0 {
+		d = append(d, document.Member{Name: "run_tags", Value: json.RawMessage(messages.TagsJSON(c.RunTags))})
+	}
 	if c.Policy != nil {
 		d = append(d, document.Member{Name: "policy", Value: callPolicyDocument(c.Policy)})
 	}

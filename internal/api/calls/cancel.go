@@ -58,7 +58,7 @@ func (s *Service) taggedToCancel(ctx context.Context, m *messages.CancelCallsReq
 	if len(m.Ids) > 0 {
 		return nil, messages.Errorf(messages.Invalid, "cancel", "calls", "IDs and tags cannot be used together")
 	}
-	list := &messages.ListCallsRequest{Tags: m.Tags, Unfinished: !m.WaitingOnly, Ascend: true, NoTotal: true}
+	list := &messages.ListCallsRequest{Tags: m.Tags, SkipProtected: true, Unfinished: !m.WaitingOnly, Ascend: true, NoTotal: true}
 	if m.WaitingOnly {
 		list.States = []string{"queued"}
 	}

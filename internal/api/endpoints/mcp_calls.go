@@ -57,6 +57,9 @@ func (t *toolbox) run(ctx context.Context, m *mcp.CallToolRequest, f function) *
 	}
 	request, accepted := f.runRequest(arguments), new(messages.SubmitResponse)
 	request.Id = "mcp-" + rand.Text()
+	if request.RunTags, err = runTags(t.request.Header); err != nil {
+		return toolError(err)
+	}
 	if err := t.submit(f, request, accepted); err != nil {
 		return toolError(err)
 	}

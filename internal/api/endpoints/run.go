@@ -22,6 +22,11 @@ const callHeader = "Flow-Call"
 // run calls a function with the body and responds with its result, asynchronously if the client
 // prefers.
 func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f function) {
+	tags, err := runTags(r.Header)
+	if err != nil {
+		refuse(w, http.StatusBadRequest, "invalid_argument", err.Error())
+		return
+	}
 	f.files = &uploader{service: s, request: r, socket: f.socket}
 	defer f.files.close()
 	arguments, err := f.callArguments(w, r)
@@ -41,7 +46,7 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 		return
 	}
 	m := f.runRequest(arguments)
-	m.Id = r.Header.Get("Idempotency-Key")
+	m.Id, m.RunTags = r.Header.Get("Idempotency-Key"), tags
 	later := prefersAsync(r)
 	if !later && !wantsEvents(r) {
 		if call := s.askCall(w, r, "Tasks/Run", m); call != nil {

@@ -122,9 +122,13 @@ func Enqueue(op string, t *Socket, m *messages.RunRequest, key, owner string) (*
 	if err != nil {
 		return nil, err
 	}
+	runTags, err := t.RunTags(op, m.RunTags, m.ProtectedTags)
+	if err != nil {
+		return nil, err
+	}
 	e := &messages.Enqueue{
 		Id: messages.NewCallID(key, t.Partition, 0).Bytes(), Socket: t.ID, Arguments: args,
-		Owner: owner, Priority: m.Priority, Tracking: tracking, ToGate: m.ToGate, Delay: m.Delay, NotBefore: m.NotBefore, Tags: tags, Policy: policy,
+		Owner: owner, Priority: m.Priority, Tracking: tracking, ToGate: m.ToGate, Delay: m.Delay, NotBefore: m.NotBefore, Tags: tags, RunTags: runTags, Policy: policy,
 	}
 	if args.Inline() <= messages.MaxInline {
 		e.Content = Fingerprint(t.ID, args)
@@ -176,9 +180,13 @@ func Batch(op string, t *Socket, m *messages.SubmitBatchRequest, key, owner stri
 	if err != nil {
 		return nil, err
 	}
+	runTags, err := t.RunTags(op, m.RunTags, m.ProtectedTags)
+	if err != nil {
+		return nil, err
+	}
 	batch := &messages.EnqueueBatch{
 		First: messages.NewCallID(key, t.Partition, 0).Bytes(), Socket: t.ID, Arguments: calls, Content: Fingerprint(t.ID, calls...),
-		Owner: owner, Priority: m.Priority, Delay: m.Delay, NotBefore: m.NotBefore, Tags: tags, Policy: policy,
+		Owner: owner, Priority: m.Priority, Delay: m.Delay, NotBefore: m.NotBefore, Tags: tags, RunTags: runTags, Policy: policy,
 	}
 	return batch, nil
 }

@@ -51,7 +51,7 @@ func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call
 			return err
 		}
 		e := &messages.Enqueue{Id: messages.NewCallID(key, to.Partition, 0).Bytes(), Socket: to.ID, Arguments: shallow(old.Arguments), Owner: owner,
-			Priority: old.Priority, Tracking: old.Tracking, Parent: old.Id, Tags: old.Tags, Policy: old.Policy}
+			Priority: old.Priority, Tracking: old.Tracking, Parent: old.Id, Tags: old.Tags, RunTags: old.RunTags, Policy: old.Policy}
 		enqueued, position, err := w.accept(ctx, to.Partition, newSending(w.cluster, e))
 		if err == nil {
 			response = &messages.SubmitResponse{Id: calls.IDText(e.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}

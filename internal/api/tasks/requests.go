@@ -48,16 +48,19 @@ func (t *Service) ResolveRequests(ctx context.Context, guard RequestGuard, from 
 		if r.Rejected = rejectionOf(err); r.Rejected == nil {
 			return err
 		}
-		r.Arguments, r.Workflow, r.Tags, r.Policy = nil, nil, nil, nil
+		r.Arguments, r.Workflow, r.Tags, r.RunTags, r.Policy = nil, nil, nil, nil, nil
 	}
 	return nil
 }
 
-func (t *Service) resolveRequest(ctx context.Context, guard RequestGuard, from Requester, r *messages.Request) error {
+func (t *Service) resolveRequest(ctx context.Context, guard RequestGuard, from Requester, r *messages.Request) (err error) {
+	level := t.cluster.Level()
+	if r.RunTags, err = target.RunTagChanges(level, opRequest, r.Target, r.RunTags); err != nil {
+		return err
+	}
 	if r.Kind.Answers() {
 		return t.resolveAnswer(ctx, guard, from, r)
 	}
-	level := t.cluster.Level()
 	if level >= messages.LevelChildren {
 		unwrap(r)
 	}

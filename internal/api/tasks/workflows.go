@@ -126,6 +126,9 @@ func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 			return start, err
 		}
 	}
+	if c.RunTags, err = target.RunTags(t.cluster.Level(), opWorkflow, "", m.RunTags, m.ProtectedTags); err != nil {
+		return start, err
+	}
 	c.Id, c.Content = messages.NewCallID(key, home, 0).Bytes(), target.Fingerprint(messages.WorkflowSocket, c.Arguments)
 	c.Owner, c.Priority, c.Tracking, c.Trace, c.Parent = owner, m.Priority, tracking, rpc.Trace(t.cluster.Level, m.Traceparent, header), rpc.Parent(header)
 	return start, nil

@@ -193,7 +193,7 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
 	home, c := id.Partition(), start.Call
-	c.Tags = old.Tags
+	c.Tags, c.RunTags = old.Tags, old.RunTags
 	c.Id, c.Owner, c.Priority, c.Tracking, c.Parent = messages.NewCallID(key, home, 0).Bytes(), owner, old.Priority, old.Tracking, id.Bytes()
 	if m.From == "" && m.Data == nil {
 		start.Once = w.cluster.Level() >= messages.LevelOnce

@@ -233,6 +233,13 @@ func (w *world) Close() { w.do("close", func() {}) }
 // an object into named arguments, and app.method belongs to an actor.
 type fakeSocket string
 
+func (fakeSocket) ValidRunTags(r *messages.RunRequest) *messages.RunTags {
+	if len(r.GetRunTags()) == 0 {
+		return nil
+	}
+	return &messages.RunTags{Pairs: r.RunTags}
+}
+
 func (s fakeSocket) IsMethod() bool { return string(s) == id("app.method") }
 
 func (s fakeSocket) Enqueue(r *messages.RunRequest, key, owner string) (*messages.Enqueue, error) {
@@ -257,7 +264,7 @@ func (s fakeSocket) Enqueue(r *messages.RunRequest, key, owner string) (*message
 		partition = remote
 	}
 	e := &messages.Enqueue{Id: messages.NewCallID(key, partition, 0).Bytes(), Socket: string(s), Owner: owner, Arguments: args,
-		Delay: r.Delay, NotBefore: r.NotBefore, Priority: r.Priority, Tags: r.Tags, Policy: r.Policy}
+		Delay: r.Delay, NotBefore: r.NotBefore, Priority: r.Priority, Tags: r.Tags, RunTags: s.ValidRunTags(r), Policy: r.Policy}
 	if args.Inline() <= messages.MaxInline {
 		e.Content = []byte("fingerprint")
 	}

@@ -49,6 +49,8 @@ type Network interface {
 type Socket interface {
 	// Enqueue returns the command for a request, or the reason why it is invalid.
 	Enqueue(r *messages.RunRequest, key, owner string) (*messages.Enqueue, error)
+	// ValidRunTags returns a request's run tags, or nil if they are invalid. r may be nil.
+	ValidRunTags(r *messages.RunRequest) *messages.RunTags
 	// IsMethod reports whether the socket's first argument is an actor's ID.
 	IsMethod() bool
 }

@@ -34,7 +34,7 @@ func (s *stream) rowItem(m *broker.Message) *messages.IngestItem {
 	}
 	if err != nil {
 		item.Invalid, item.Letter = reason(m, err), letters.At(index+1).Bytes()
-		item.Call = &messages.Enqueue{Id: item.Letter, Socket: to.id, Owner: s.plan.owner, Arguments: rowArguments(m.Row, request)}
+		item.Call = &messages.Enqueue{Id: item.Letter, Socket: to.id, Owner: s.plan.owner, Arguments: rowArguments(m.Row, request), RunTags: to.ValidRunTags(request)}
 	} else if item.Call.Content == nil { // the arguments are large
 		item.Call.Content = digest
 	}
@@ -101,9 +101,10 @@ func parseOptions(text []byte, r *messages.RunRequest) error {
 	if err := protojson.Unmarshal(text, given); err != nil {
 		return fmt.Errorf("invalid options: %w", err)
 	}
-	allowed := &messages.RunRequest{Delay: given.Delay, NotBefore: given.NotBefore, Priority: given.Priority, Tags: given.Tags, Policy: given.Policy}
+	allowed := &messages.RunRequest{Delay: given.Delay, NotBefore: given.NotBefore, Priority: given.Priority, Tags: given.Tags, Policy: given.Policy,
+		RunTags: given.RunTags, ProtectedTags: given.ProtectedTags}
 	if !proto.Equal(given, allowed) {
-		return errors.New("invalid options: only delay, notBefore, priority, tags and policy are allowed")
+		return errors.New("invalid options: only delay, notBefore, priority, tags, runTags, protectedTags and policy are allowed")
 	}
 	proto.Merge(r, allowed)
 	return nil

@@ -100,3 +100,14 @@ func TestARowIsNotHiddenByTheLetterOfAnotherWithItsNumber(t *testing.T) {
 		equal(t, "different IDs", len(letters), 3)
 	})
 }
+
+func TestRowKeepsItsRunTagsEvenAsADeadLetter(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		for args, valid := range map[string]bool{"[1]": true, "[false]": false} {
+			m := row("app.f", args, "{}", `{"runTags": ["tenant=acme"], "protectedTags": ["tenant=acme"]}`)
+			item := w.stream("sql", "*").item(&m, false)
+			equal(t, "valid", item.Invalid == "", valid)
+			equal(t, "run tags", fmt.Sprint(item.Call.RunTags.GetPairs()), "[tenant=acme]")
+		}
+	})
+}

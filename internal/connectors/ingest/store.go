@@ -80,7 +80,7 @@ func envelopeSize(item *messages.IngestItem) int {
 	case item.Publish != nil:
 		return size + len(item.Publish.Owner) + len(item.Publish.RoutingKey)
 	}
-	for _, texts := range [][]string{item.Call.Tags, item.Call.Policy.GetNoRetry()} {
+	for _, texts := range [][]string{item.Call.Tags, item.Call.RunTags.GetPairs(), item.Call.Policy.GetNoRetry()} {
 		for _, text := range texts {
 			size += 4 + len(text)
 		}

@@ -49,7 +49,7 @@ var columns = []column{
 	{"error", asText, func(c *messages.Call) any { return text(c.Error.GetType()) }},
 	{"message", asText, func(c *messages.Call) any { return text(c.Error.GetMessage()) }},
 	{"traceback", asText, func(c *messages.Call) any { return text(c.Error.GetTraceback()) }},
-	{"tags", asJSON, func(c *messages.Call) any { return value(messages.TagsJSON(c.Tags)) }}, // last, because older tables lack it
+	{"tags", asJSON, func(c *messages.Call) any { return value(messages.TagsJSON(c.AllTags())) }}, // last, because older tables lack it
 }
 
 func text(s string) any {

@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -83,10 +84,12 @@ type listing struct {
 	sight  *messages.Sight // of who may not see all; nil: of who may
 	search *search         // nil: nothing else is looked for
 	omit   *omission       // nil unless steps or other child calls are skipped
+
+	skipProtected bool // tags does not match protected run tags
 }
 
 func newListing(view kv.View, q *messages.ListCallsRequest) *listing {
-	l := &listing{view: view, socket: q.Socket, states: readStates(q.States, q.Unfinished), ascend: q.Ascend, sight: q.Sight, tags: q.Tags}
+	l := &listing{view: view, socket: q.Socket, states: readStates(q.States, q.Unfinished), ascend: q.Ascend, sight: q.Sight, tags: q.Tags, skipProtected: q.SkipProtected}
 	switch {
 	case q.Socket == messages.WorkflowSocket:
 		l.name = q.Name
@@ -226,7 +229,7 @@ func (l *listing) places(s seqrange.Range) func(func(uint64) bool) {
 
 // indexed says that ranges holds exactly the calls of the list.
 func (l *listing) indexed() bool {
-	if len(l.tags) > 1 || len(l.tags) == 1 && (l.socket != "" || l.states != every || !l.run.IsZero()) {
+	if len(l.tags) > 1 || len(l.tags) == 1 && (l.skipProtected || l.socket != "" || l.states != every || !l.run.IsZero()) {
 		return false
 	}
 	return l.sight == nil && l.search == nil && l.omit == nil && l.name == "" && (l.run.IsZero() || l.socket == "" && l.states == every)
@@ -236,7 +239,7 @@ func (l *listing) matches(rec *call.Record) bool {
 	if l.omit.skips(rec) {
 		return false
 	}
-	return l.indexed() || l.ofSocket(rec) && l.states.has(rec.State) && l.inRun(rec) && rec.HasTags(l.tags) && l.sees(rec) && l.search.finds(l.view, rec)
+	return l.indexed() || l.ofSocket(rec) && l.states.has(rec.State) && l.inRun(rec) && tags.Match(rec.Call, l.tags, l.skipProtected) && l.sees(rec) && l.search.finds(l.view, rec)
 }
 
 func (l *listing) ofSocket(rec *call.Record) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -31,7 +32,7 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 		run, _ := messages.ParseCallID(q.Tracking) // an invalid ID matches nothing
 		places = slices.DeleteFunc(places, func(place uint64) bool {
 			rec := call.At(view, call.Place{Seq: place})
-			return !l.sees(rec) || !rec.HasTags(q.Tags) || q.Tracking != "" && messages.CallIDFrom(rec.Tracking) != run
+			return !l.sees(rec) || !tags.Match(rec.Call, q.Tags, q.SkipProtected) || q.Tracking != "" && messages.CallIDFrom(rec.Tracking) != run
 		})
 	}
 	page := &messages.CallPage{Total: int64(len(places))}

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -38,6 +39,8 @@ func Recording(view kv.View, q *messages.RecordingQuery, now int64, to *messages
 		return messages.Errorf(messages.Invalid, opRecording, "call "+id.String(), "the call does not run a function")
 	}
 	rec, r := call.At(view, place), &messages.Recording{Processor: k.Config.Processor, Function: k.Config.Function}
+	ordinary, inherited := tags.Visible(k, rec.Call)
+	r.Tags, r.RunTags = ordinary, inherited.GetPairs()
 	commit := cmp.Or(rec.Step.GetCommit(), rec.Commit)
 	if rec.Appended {
 		r.Checkpoint = string(messages.ExportBlobs(item.Checkpoint(view, rec.Seq), id))

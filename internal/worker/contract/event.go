@@ -78,6 +78,7 @@ type Done struct {
 	Number  int64 // with Process: how many calls that has ended, with this one
 
 	Progress *messages.Progress // the last report, if it has a message or data
+	SetTags  []string           // as in messages.Complete
 
 	Changes *messages.Changes // of a method or a turn, which can also end as SUSPENDED, STALLED or TURN_CANCELLED
 	Miss    uint32            // if not 0, the attempt has no outcome yet, and the runner lacks the journal from this turn on
@@ -97,7 +98,7 @@ type Exited struct {
 	Loaded bool   // the module had been imported: Ready was sent
 	Spared bool   // the attempt that was begun is not to blame, as far as is known: it ran beside others
 
-	Unfinished []*Done // the attempts that had sent artifacts, with only Artifacts and NewBlobs as their output
+	Unfinished []*Done // the attempts that had sent artifacts or tags, with only those as their output
 }
 
 func (Ready) WorkerEvent()        {}

@@ -29,6 +29,9 @@ type Work struct {
 	Checkpoint []byte              // the last checkpoint as JSON, or empty
 	Turn       *messages.TurnStart // of a durable call, without references to large values
 
+	Tags    []string // this and RunTags are as in messages.Start
+	RunTags *messages.RunTags
+
 	ImmediateAnswers bool // of a method: the network cannot commit its answers yet, so it sends them itself
 
 	TimeLimit  time.Duration // 0 if there is none

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
@@ -62,9 +63,9 @@ func callRecord(c *cli.CLI, call *messages.CallInfo) error {
 		return id
 	}
 	err := c.WriteRecord(
-		[]string{"ID", "Socket", "State", "Owner", "Received", "Duration", "Run", "Parent", "Task parent", "Workflow", "Trace"},
+		[]string{"ID", "Socket", "State", "Owner", "Received", "Duration", "Run", "Parent", "Task parent", "Workflow", "Trace", "Tags"},
 		[]string{call.Id, socketAndStep(call), view.ShownState(call), call.Owner, view.Clock(call.Received), duration(c, call),
-			unless(call.Tracking, call.Id), call.Parent, unless(call.Taskparent, call.Parent), call.Flowparent, call.TraceId})
+			unless(call.Tracking, call.Id), call.Parent, unless(call.Taskparent, call.Parent), call.Flowparent, call.TraceId, strings.Join(call.Tags, ", ")})
 	if err != nil || len(call.Events) == 0 {
 		return err
 	}

@@ -34,6 +34,7 @@ type RunFlags struct {
 	delay    flagvalue.Duration
 	at       flagvalue.Time
 	tags     flagvalue.Pairs
+	runTags  flagvalue.Pairs
 }
 
 func (f *RunFlags) Define(cmd *cobra.Command) {
@@ -50,13 +51,15 @@ func (f *RunFlags) Define(cmd *cobra.Command) {
 	flags.Var(&f.delay, "delay", "how long to wait before the call can start, in seconds or with a unit; add --no-wait to return immediately")
 	flags.Var(&f.at, "at", `earliest time at which the call can start, such as "2026-01-31 14:00" (UTC) or 2026-01-31T14:00:00+01:00`)
 	flags.Var(&f.tags, "tag", "attach a tag, such as order=7, that you can later use to find or cancel the call; repeat the flag for up to 8 tags")
+	flags.Var(&f.runTags, "run-tag", "attach a tag, such as tenant=acme, that all descendants of the call inherit; repeat the flag for up to 8 tags")
 	argv.Short(flags, "id", "i")
 	argv.Short(flags, "follow", "f")
 }
 
-// Apply applies --delay, --at and --tag to a request.
+// Apply applies --delay, --at, --tag and --run-tag to a request.
 func (f *RunFlags) Apply(request *messages.RunRequest) {
 	request.Delay, request.NotBefore, request.Tags = f.delay.Value.Milliseconds(), f.at.Micros, f.tags.Items
+	request.RunTags = f.runTags.Items
 }
 
 // Send sends a call, waits for its end unless told not to, and prints the

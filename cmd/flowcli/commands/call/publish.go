@@ -53,6 +53,8 @@ echo "some data" | flowcli publish -q pyfi.queue1 -k pyfi.processors.sample.do_t
 	flags.Int32Var(&request.Priority, "priority", 0, "call priority; higher values run first")
 	flags.BoolVar(&request.WaitFull, "wait-for-room", false, "if a receiving socket's mailbox is full, wait for space instead of failing")
 	flags.Var(timeout, "timeout", "how long to wait for space in a full mailbox, in seconds or with a unit (default no timeout)")
+	var runTags flagvalue.Pairs
+	flags.Var(&runTags, "run-tag", "attach a tag, such as tenant=acme, that the calls and all their descendants inherit; repeat the flag for up to 8 tags")
 	for long, short := range map[string]string{"queue": "q", "key": "k", "data": "d", "id": "i"} {
 		argv.Short(flags, long, short)
 	}
@@ -71,7 +73,7 @@ echo "some data" | flowcli publish -q pyfi.queue1 -k pyfi.processors.sample.do_t
 		if request.Data, err = readData(c, cmd, *data); err != nil {
 			return err
 		}
-		request.Timeout = timeout.Value.Milliseconds()
+		request.Timeout, request.RunTags = timeout.Value.Milliseconds(), runTags.Items
 		ctx, cancel := timeout.WithTimeout(cmd.Context())
 		defer cancel()
 		return publish(ctx, c, request)

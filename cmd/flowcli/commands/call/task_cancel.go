@@ -23,7 +23,10 @@ cancel all matching calls and print their IDs.
 
 A durable function receives the cancellation as an exception, so it can clean up or undo
 its work before it ends. It receives only the first cancellation. With --force, the call and
-its unfinished child calls end immediately.`,
+its unfinished child calls end immediately.
+
+--tag ignores the run tags that a call has inherited through a durable function, workflow or
+method, because that call may be a compensation.`,
 		Example: `flowcli call cancel 0193a1b2-c3d4-7001-8f00-0123456789ab --reason "not needed"
 flowcli call cancel -s pyfi.processors.sample.do_this --state queued --yes
 flowcli call cancel --text "order 17" --since 1h`,
@@ -74,6 +77,7 @@ func canceller(net *client.Client, force bool) func(ctx context.Context, id, rea
 
 func cancelMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *calls.Query, reason string, yes, force bool) error {
 	ctx := cmd.Context()
+	wanted.SkipProtected = true
 	if len(wanted.States) == 0 {
 		wanted.Unfinished = true
 	}
@@ -82,8 +86,7 @@ func cancelMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *call
 		return err
 	}
 	if total == 0 {
-		c.Notef("no matching calls")
-		return nil
+		return noteNoMatches(ctx, c, net, wanted)
 	}
 	if err := c.Confirm(cmd, yes, fmt.Sprintf("%s will be cancelled.", view.Counted(total, "call"))); err != nil {
 		return err
@@ -107,6 +110,20 @@ func cancelMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *call
 		return err
 	})
 	c.Notef("%s cancelled, %d already completed", view.Counted(int64(cancelled), "call"), others)
+	return err
+}
+
+// noteNoMatches reports that nothing was cancelled, and explains why if a list would show some calls.
+func noteNoMatches(ctx context.Context, c *cli.CLI, net *client.Client, wanted *calls.Query) error {
+	c.Notef("no matching calls")
+	if len(wanted.Tags) == 0 {
+		return nil
+	}
+	wanted.SkipProtected = false
+	skipped, err := countCalls(ctx, c, net, wanted)
+	if skipped > 0 {
+		c.Notef("skipped %s that inherited the tag through a durable function, workflow or method; cancel such calls by ID", view.Counted(skipped, "call"))
+	}
 	return err
 }
 

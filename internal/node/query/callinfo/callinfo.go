@@ -33,7 +33,8 @@ func Info(c *messages.Call) *messages.CallInfo {
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost
 	info.Error, info.Events, info.Arguments, info.Log = c.Error, c.Events, exportArguments(c.Arguments, id), messages.LogText(c.Log)
-	info.Commit, info.Node, info.Priority, info.Tags = c.Commit, c.Node, c.Priority, c.Tags
+	info.Commit, info.Node, info.Priority, info.Tags = c.Commit, c.Node, c.Priority, c.AllTags()
+	info.RunTags, info.SetTags = c.RunTags.GetPairs(), c.SetTags
 	info.Policy, info.StepName = c.Overrides(), c.Step.GetClosure().GetName()
 	if !Terminal(c.State) {
 		info.Waiting, info.Cause, info.MaxRetries = c.Waiting, c.Cause, c.MaxRetries

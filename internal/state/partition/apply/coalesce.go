@@ -1,6 +1,8 @@
 package apply
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/mailbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
@@ -26,19 +28,19 @@ type Coalesced struct {
 // Fits reports whether a command's call can be added.
 func (r *Coalesced) Fits(e *messages.Enqueue, now int64) bool {
 	return r.Len() > 0 && e.Socket == r.socket.ID && e.Owner == r.alike.Owner && e.Priority == r.alike.Priority && now == r.alike.Received && plain(e) &&
-		e.Policy.Equal(r.alike.Policy)
+		e.Policy.Equal(r.alike.Policy) && slices.Equal(e.Tags, r.alike.Tags) && e.RunTags.Equal(r.alike.RunTags)
 }
 
 // plain reports whether a call comes from a client and starts its own run.
 func plain(e *messages.Enqueue) bool {
-	return !e.ToGate && len(e.Tracking)+len(e.Parent)+len(e.Taskparent)+len(e.Flowparent)+len(e.Trace)+len(e.Tags) == 0
+	return !e.ToGate && len(e.Tracking)+len(e.Parent)+len(e.Taskparent)+len(e.Flowparent)+len(e.Trace) == 0
 }
 
 // Coalesce adds a call to the current block or starts a new block with it. It declines a call that
 // expires or has large values, because such a call needs a record. A call that starts immediately
 // is never placed after waiting calls.
 func (ctx *Context) Coalesce(k *socket.Socket, id messages.CallID, e *messages.Enqueue, size uint64, direct bool) bool {
-	fits := plain(e) && k.Config.MessageTtl <= 0 && len(e.Arguments.References()) == 0
+	fits := plain(e) && k.Config.MessageTtl <= 0 && len(e.Arguments.References()) == 0 && (len(e.Tags) == 0 || ctx.Partition.Level >= messages.LevelRunTags)
 	if direct && ctx.Coalesced.Begun() < ctx.Coalesced.Len() {
 		ctx.FlushCoalesced()
 	}
@@ -54,7 +56,7 @@ func (ctx *Context) Coalesce(k *socket.Socket, id messages.CallID, e *messages.E
 		ctx.Coalesced.socket, ctx.Coalesced.latest = k, latest
 		first := &call.Record{Call: &messages.Call{
 			Socket: k.ID, Name: k.Config.Name, State: messages.CallState_QUEUED,
-			Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Policy: e.Policy,
+			Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Policy: e.Policy, Tags: e.Tags, RunTags: e.RunTags,
 		}}
 		first.Note(ctx.Now, call.Received, "")
 		ctx.Coalesced.alike = first.Call
@@ -87,6 +89,7 @@ func (ctx *Context) FlushCoalesced() {
 		calls.Block = calls.Last
 		ctx.Recent.Calls.PutRow(ctx.Tx, r.alike, &r.Row, r.latest)
 	}
+	stateindex.AddTags(ctx.Tx, r.alike.AllTags(), seqrange.Range{First: r.alike.Seq, Last: calls.Last, Block: calls.Block})
 	if begun < n {
 		seqrange.Put(ctx.Tx, stateindex.Socket(r.socket.Number, stateindex.Open), calls)
 		r.socket.Box.PutAwaited(ctx.Tx, mailbox.Entry{Priority: r.alike.Priority, Range: calls})

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -95,7 +96,11 @@ func setReminder(ctx *apply.Context, parent *call.Record, r *messages.Reminder) 
 		return
 	}
 	id := messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group)
-	addReminder(ctx, k, id, actor.Reminder{Actor: keyed.Of(parent.Call), Method: r.Method, Every: max(0, r.Every)}, &messages.Enqueue{Parent: parent.Id, Delay: r.After}, 0)
+	e := &messages.Enqueue{Parent: parent.Id, Delay: r.After}
+	if plant.On(plant.ReminderInherits) {
+		e.RunTags = parent.RunTags
+	}
+	addReminder(ctx, k, id, actor.Reminder{Actor: keyed.Of(parent.Call), Method: r.Method, Every: max(0, r.Every)}, e, 0)
 }
 
 // addReminder stores a reminder and its call. If due is in the future, it replaces the delay of e.

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
@@ -31,8 +32,8 @@ func RerunSameCode(ctx *apply.Context, old *call.Record, e *messages.Enqueue, su
 	if refusal := CheckCapacity(ctx, k, 1, old.Size); refusal != nil {
 		return nil, refusal
 	}
-	rec := Accept(ctx, k, id, &messages.Enqueue{Arguments: args, Owner: e.Owner, Content: e.Content, Priority: old.Priority,
-		Tracking: old.Tracking, Parent: old.Id, Trace: messages.Follows(old.Trace), Tags: old.Tags, Policy: old.Policy}, old.Size)
+	rec := Accept(ctx, k, id, lineage.Rerun(old.Call, &messages.Enqueue{Arguments: args, Owner: e.Owner, Content: e.Content, Priority: old.Priority,
+		Policy: old.Policy}), old.Size)
 	rec.SameCommit, rec.Events[0].Note = old.Commit, "rerun of "+subject
 	Wait(ctx, k, rec)
 	return apply.Enqueued(id, rec.State, false), nil

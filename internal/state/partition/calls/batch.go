@@ -110,9 +110,9 @@ func acceptBlock(ctx *apply.Context, k *socket.Socket, first messages.CallID, e 
 		Id: first.Bytes(), Socket: k.ID, Name: k.Config.Name, State: messages.CallState_QUEUED,
 		Owner: e.Owner, Received: ctx.Now, Seq: calls.First, Priority: e.Priority, Content: e.Content,
 		Tracking: run.Bytes(), // if empty, each call starts its own run
-		Trace:    e.Trace, Parent: e.Parent, Tags: storedTags(ctx, e.Tags), Policy: e.Policy,
+		Trace:    e.Trace, Parent: e.Parent, Tags: storedTags(ctx, e.Tags), RunTags: e.RunTags, Policy: e.Policy,
 	}}
-	stateindex.AddTags(ctx.Tx, common.Tags, calls)
+	stateindex.AddTags(ctx.Tx, common.AllTags(), calls)
 	common.Note(ctx.Now, call.Received, "")
 	call.PutBlock(ctx.Tx, common.Call, e.Arguments, expires)
 	if !run.IsZero() {

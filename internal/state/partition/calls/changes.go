@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -65,6 +66,9 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 		}
 		if r.Kind.Answers() && (int(r.Of) > i || r.Of != 0 && c.Requests[r.Of-1].Kind.Answers()) {
 			return badResult("request %d answers the unknown request %d", r.Number, r.Of)
+		}
+		if f := tags.CheckRequest(rec.Call, r); f != nil {
+			return f
 		}
 		if problem := CheckRequest(r); problem != "" {
 			return badResult("%s", problem)

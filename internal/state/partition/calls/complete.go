@@ -63,6 +63,7 @@ func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messa
 	l.Remove(i)
 	ctx.UpdateCredit(l)
 	keepAborted(ctx, lease, c)
+	setAbortedTags(ctx, lease, c.SetTags)
 	if plant.On(plant.FencedAttemptCommits) && lease.Aborting && len(c.Changes.GetState()) > 0 {
 		commitChanges(ctx, Load(ctx, lease.Seq), &messages.Changes{State: c.Changes.State})
 	}
@@ -158,6 +159,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 		ctx.Journals.StallStep(ctx, k, rec, c.Failure.GetMessage())
 		return
 	}
+	SetTags(ctx, rec, c.SetTags)
 	if plant.On(plant.NotifyOnFailure) && c.Outcome == messages.Outcome_EXCEPTION && len(ActorState(ctx.Tx, rec)) > 0 {
 		commitChanges(ctx, rec, &messages.Changes{Notifications: c.Changes.GetNotifications()})
 	}

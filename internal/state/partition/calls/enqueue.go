@@ -155,14 +155,14 @@ func Accept(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *message
 		Id: id.Bytes(), Socket: k.ID, Name: k.Config.Name, State: messages.CallState_RECEIVED,
 		Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Content: e.Content, Size: size,
 		Parent: e.Parent, Taskparent: e.Taskparent, Flowparent: e.Flowparent, Trace: e.Trace, NotBefore: dueAt(ctx, e.Delay, startDate(ctx, e)),
-		Policy: e.Policy,
+		Policy: e.Policy, RunTags: e.RunTags,
 	}}
 	run := messages.CallIDFrom(e.Tracking)
 	if run.IsZero() {
 		run = id
 	}
 	rec.Tracking, rec.Tags = run.Bytes(), storedTags(ctx, e.Tags)
-	stateindex.AddTags(ctx.Tx, rec.Tags, seqrange.One(rec.Seq))
+	stateindex.AddTags(ctx.Tx, rec.AllTags(), seqrange.One(rec.Seq))
 	if rec.Blocking = e.Blocking && len(e.Parent) > 0 && ctx.Partition.Level >= messages.LevelChildren; rec.Blocking {
 		wait.Block(ctx.Tx, messages.CallIDFrom(e.Parent), id)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -40,6 +41,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	if !resumes {
 		matchKind(ctx, p, k, rec, pinned)
 	}
+	tags.HideIfCached(ctx.Partition.Level, k, rec.Call)
 	state, alone := stateOf(ctx.Tx, rec), k.Config.Alone
 	p.Credits.Restrict(p.Route(k.Config))
 	affinity := cmp.Or(rec.Affinity, state.Affinity)
@@ -227,11 +229,12 @@ func timeLimit(p *processor.Processor, k *socket.Socket, rec *call.Record) int64
 func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processor, l *slot.Slot, lease slot.Lease, rec *call.Record, former *messages.Code, args *messages.Arguments) *messages.Start {
 	limit := timeLimit(p, k, rec)
 	retries, _ := Policy(p.Config, k, rec)
+	ordinary, inherited := tags.Visible(k, rec.Call)
 	return &messages.Start{
 		Session: l.Session, Slot: l.Name.Slot, Call: rec.Id, Attempt: lease.Attempt,
 		Socket: k.ID, SocketName: k.Config.Name, Processor: p.ID, Function: k.Config.Function, Commit: rec.Commit,
 		Arguments: args, Timelimit: limit, Tracking: rec.Tracking, Trace: messages.Follows(rec.Trace), BuiltinEcho: p.Config.GetBuiltinEcho(),
-		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former, Kind: rec.Kind,
+		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former, Kind: rec.Kind, Tags: ordinary, RunTags: inherited,
 		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, MaxRetries: uint32(retries), RunAhead: rec.RunAhead, After: rec.After,
 		Canary: former != nil && former.Commit == p.Config.GetCanary().GetCode().GetCommit(),
 	}

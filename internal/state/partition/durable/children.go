@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -31,7 +32,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		return stored
 	}
 	r, closure := asCall(ctx, k, rec, h, r)
-	if f := rejection(r); f != nil {
+	if f := rejection(rec, r); f != nil {
 		h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: r.Number, State: messages.CallState_FAILED, Error: f})
 		if !r.Awaited { // there is no call that could become a dead letter
 			rec.Note(ctx.Now, call.Rejected, stored.Target+": "+f.Message)
@@ -54,14 +55,14 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 }
 
 // rejection returns why a request for a call or workflow cannot be sent, or nil.
-func rejection(r *messages.Request) *messages.Failure {
+func rejection(parent *call.Record, r *messages.Request) *messages.Failure {
 	if r.Rejected != nil {
 		return call.Bound(r.Rejected)
 	}
 	if problem := requests.Check(r); problem != "" {
 		return &messages.Failure{Type: messages.FailureBadResult, Message: problem}
 	}
-	return nil
+	return tags.CheckRequest(parent.Call, r)
 }
 
 // awaitChildren records which children a suspended call waits for, and ends the deadlocks that this

@@ -34,6 +34,7 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 		stall(ctx, k, rec, h, reason)
 		return
 	}
+	calls.SetTags(ctx, rec, c.SetTags)
 	changes := cmp.Or(c.Changes, &messages.Changes{})
 	deadline := wakeTime(ctx, rec, h, changes.Deadline)
 	commit(ctx, k, rec, h, changes)

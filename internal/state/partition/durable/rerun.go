@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
@@ -81,11 +82,13 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 		}
 	}
 
-	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: args, Owner: m.Call.Owner, Content: m.Call.Content, Priority: old.Priority,
-		Tracking: m.Call.Tracking, Parent: old.Id, Trace: messages.Follows(old.Trace), Tags: old.Tags, Policy: old.Policy}, old.Size)
+	e := lineage.Rerun(old.Call, &messages.Enqueue{Arguments: args, Owner: m.Call.Owner, Content: m.Call.Content, Priority: old.Priority, Policy: old.Policy})
+	e.Tracking = m.Call.Tracking
+	rec := calls.Accept(ctx, k, id, e, old.Size)
 	rec.Events[0].Note = "rerun of call " + old.ID().String()
 	calls.KeepTick(ctx, rec, old)
 	if begun {
+		rec.HidesTags = old.HidesTags
 		from.keepEvents = from.keepEvents || adopt != nil
 		copied := from.copyTo(ctx, rec)
 		copied.Socket = k.Number

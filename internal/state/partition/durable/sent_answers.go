@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
@@ -43,7 +44,7 @@ func reasonOf(refusal *messages.Error) string {
 // stores of it.
 func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored *messages.Request) {
 	stored.Event = call.Cut(r.Event, maxText)
-	to, f := messages.CallIDFrom(r.Call), rejection(r)
+	to, f := messages.CallIDFrom(r.Call), rejection(rec, r)
 	if f == nil && r.Of != 0 {
 		child, open := h.Child(ctx.Tx, r.Of)
 		if to = child.ID; !open {
@@ -81,7 +82,7 @@ func (Journals) SendAnswer(ctx *apply.Context, sender *call.Record, r *messages.
 	case messages.RequestKind_REQUEST_ANSWER_SOCKET:
 		post(ctx, messages.GroupID(r.Partition), &messages.AnswerSocket{Socket: r.Socket, Tags: r.Tags, Answer: a}, AnswerSocket)
 	case messages.RequestKind_REQUEST_ASK:
-		e := &messages.Enqueue{Id: id.Bytes(), Owner: account, Tracking: sender.Tracking, Parent: sender.Id, Trace: messages.Follows(sender.Trace)}
+		e := lineage.Submitted(sender.Call, r.RunTags, &messages.Enqueue{Id: id.Bytes(), Owner: account})
 		if a.Workflow = to.Bytes(); step != nil {
 			e.Flowparent = sender.Id
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -49,8 +50,12 @@ func asCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 		return r, nil
 	}
 	converted := &messages.Request{Number: r.Number, Target: k.Config.Name, Digest: r.Digest, Ordinal: r.Ordinal, Awaited: r.Awaited,
-		Policy: r.Policy, Socket: stepSocket(ctx, k).ID, Partition: uint32(ctx.Group)}
-	return converted, &messages.Closure{Name: call.Cut(r.Target, messages.MaxStepName), Turn: h.Turns + 1, Tag: rec.Attempt}
+		Policy: r.Policy, RunTags: r.RunTags, Socket: stepSocket(ctx, k).ID, Partition: uint32(ctx.Group)}
+	closure := &messages.Closure{Name: call.Cut(r.Target, messages.MaxStepName), Turn: h.Turns + 1, Tag: rec.Attempt}
+	if ctx.Partition.Level >= messages.LevelRunTags {
+		closure.Tags = tags.OfStep(rec.Call, r.RunTags)
+	}
+	return converted, closure
 }
 
 // addStep adds to a step's start what a worker needs to rebuild the closure, and returns the commit to
@@ -70,6 +75,7 @@ func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *mes
 		start.Arguments = call.Arguments(view, parent)
 	}
 	calls.AddActor(view, start, parent)
+	tags.AddToStep(view, start, rec.Call, parent.Call)
 	return h.Pin
 }
 

@@ -62,7 +62,7 @@ func Search(view kv.View, q *messages.ErasableQuery) *messages.ErasablePage {
 		s.page.Blocks, s.page.Next = blocks, cursor(atBlocks, next)
 	case part == atCalls:
 		s.scanCalls(from)
-	case len(q.Parents) == 0 && !q.All || s.scanArrivals(from):
+	case len(q.Parents) == 0 && q.Tag == "" && !q.All || s.scanArrivals(from):
 		s.scanCalls(0)
 	}
 	return s.page
@@ -94,7 +94,7 @@ func (s *search) scanArrivals(from uint64) bool {
 			s.page.Next = cursor(atArrivals, a.Seq)
 			return false
 		}
-		if a.State != messages.ArrivalState_ARRIVAL_CONSUMED && (s.query.All || s.isParent(a.Parent) || s.isParent(a.Flowparent)) {
+		if a.State != messages.ArrivalState_ARRIVAL_CONSUMED && (s.query.All || s.hasTag(a.RunTags) || s.isParent(a.Parent) || s.isParent(a.Flowparent)) {
 			s.addArrival(a)
 		}
 	}
@@ -109,13 +109,15 @@ func (s *search) scanCalls(from uint64) {
 		}
 	}
 	places, next := call.Search(s.view, from, maxFound, func(c *messages.Call) bool {
-		return s.query.All || slices.Contains(c.Tags, s.query.Tag) || s.ofActor(c) || s.runs[string(c.Tracking)] || slices.ContainsFunc(parentsOf(c), s.isParent)
+		return s.query.All || c.HasTag(s.query.Tag) || s.ofActor(c) || s.runs[string(c.Tracking)] || slices.ContainsFunc(parentsOf(c), s.isParent)
 	})
 	for _, place := range places {
 		s.addCall(call.At(s.view, place))
 	}
 	s.page.Next = cursor(atCalls, next)
 }
+
+func (s *search) hasTag(r *messages.RunTags) bool { return slices.Contains(r.GetPairs(), s.query.Tag) }
 
 func (s *search) isParent(id []byte) bool { return s.parents[string(id)] }
 

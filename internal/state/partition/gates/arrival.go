@@ -42,7 +42,7 @@ func Deliver(ctx *apply.Context, m *messages.Arrive) {
 	a := &messages.Arrival{
 		Id: m.Id, Socket: m.Socket, Name: m.Name, Argument: m.Argument, Value: m.Value, Plug: m.Plug, PlugName: m.PlugName,
 		Owner: m.Owner, Priority: m.Priority, Tracking: m.Tracking, Parent: m.Parent,
-		Taskparent: m.Taskparent, Flowparent: m.Flowparent, Hops: m.Hops, Trace: m.Trace,
+		Taskparent: m.Taskparent, Flowparent: m.Flowparent, Hops: m.Hops, Trace: m.Trace, RunTags: m.RunTags,
 	}
 	k, ok := ctx.Socket(m.Socket)
 	switch {
@@ -91,7 +91,7 @@ func makeSingleCall(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
 // asEnqueue returns an Enqueue command with the run and parent of an arrival.
 func asEnqueue(a *messages.Arrival, id []byte, args *messages.Arguments) *messages.Enqueue {
 	return &messages.Enqueue{Id: id, Socket: a.Socket, Arguments: args, Owner: a.Owner, Priority: a.Priority,
-		Tracking: a.Tracking, Parent: a.Parent, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Trace: a.Trace}
+		Tracking: a.Tracking, Parent: a.Parent, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Trace: a.Trace, RunTags: a.RunTags}
 }
 
 // admit queues an arrival at the gate, and creates a call if it was the last missing input.
@@ -166,7 +166,7 @@ func await(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.
 	}
 	a := &messages.Arrival{Id: id.Bytes(), Socket: k.ID, Name: k.Config.Name, Argument: named.Name, Value: named.Value,
 		Owner: e.Owner, Priority: e.Priority, Tracking: e.Tracking, Parent: e.Parent,
-		Taskparent: e.Taskparent, Flowparent: e.Flowparent, Content: e.Content, Trace: e.Trace}
+		Taskparent: e.Taskparent, Flowparent: e.Flowparent, Content: e.Content, Trace: e.Trace, RunTags: e.RunTags}
 	if messages.CallIDFrom(a.Tracking).IsZero() {
 		a.Tracking = runToFill(ctx, k, inputs, in, id)
 	}

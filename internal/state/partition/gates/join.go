@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/internal/state/storedtext"
 	"github.com/elasticcode/flow/messages"
@@ -38,7 +39,9 @@ func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, seqs []
 	id := messages.DeriveCallID(messages.CallIDFrom(latest.Id).String(), "gate", 0, ctx.Group)
 	args := gate.Arguments(inputs, arrivals)
 	values.MoveLarge(ctx, args)
-	rec := calls.Accept(ctx, k, id, asEnqueue(latest, id.Bytes(), args), call.Size(args))
+	e := asEnqueue(latest, id.Bytes(), args)
+	e.RunTags = tags.Agreed(arrivals)
+	rec := calls.Accept(ctx, k, id, e, call.Size(args))
 	rec.Hops, rec.Plug = hops, latest.PlugName
 	for _, a := range arrivals {
 		if len(a.Parent) > 0 {

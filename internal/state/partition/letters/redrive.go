@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -61,8 +62,7 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 	}
 	again, arguments := l.Redriven(ctx.Group), l.Arguments(ctx.Tx)
 	if l.Call.Socket == messages.WorkflowSocket {
-		return redriveWorkflow(ctx, l, &messages.Enqueue{Tags: l.Call.Tags, Id: again.Bytes(), Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
-			Tracking: l.Call.Tracking, Parent: l.Call.Id, Trace: messages.Follows(l.Call.Trace)})
+		return redriveWorkflow(ctx, l, lineage.Rerun(l.Call.Call, &messages.Enqueue{Id: again.Bytes(), Arguments: arguments, Owner: owner, Priority: l.Call.Priority}))
 	}
 	if _, edited := dead.Edited(ctx.Tx, l.Letter); l.Call.Kind.Durable() && !edited { // other arguments would not match the journal
 		reply, refusal := durable.Again(ctx, l.Call, &messages.RerunCall{Call: &messages.Enqueue{Id: again.Bytes(), Owner: owner, Tracking: l.Call.Tracking}, Successor: successor})
@@ -85,9 +85,8 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 	if !plant.On(plant.LetterStays) {
 		retention.DropLetter(ctx, l.Letter)
 	}
-	rec := calls.Accept(ctx, k, again, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
-		Tracking: l.Call.Tracking, Parent: l.Call.Id, Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Trace: messages.Follows(l.Call.Trace), Tags: l.Call.Tags,
-		Policy: l.Call.Policy}, size)
+	rec := calls.Accept(ctx, k, again, lineage.Rerun(l.Call.Call, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
+		Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Policy: l.Call.Policy}), size)
 	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
 	calls.KeepTick(ctx, rec, l.Call)
 	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
@@ -128,7 +127,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 			return nil, refusal
 		}
 		retention.DropLetter(ctx, l.Letter)
-		queues.Deliver(ctx, &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority}, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
+		queues.Deliver(ctx, &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority, RunTags: a.RunTags}, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
 		return apply.Enqueued(again, messages.CallState_QUEUED, false), nil
 	}
 	value := l.Value(ctx.Tx)
@@ -137,7 +136,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 	}
 	retention.DropLetter(ctx, l.Letter)
 	gates.Deliver(ctx, &messages.Arrive{Id: again.Bytes(), Socket: a.Socket, Name: a.Name, Plug: a.Plug, PlugName: a.PlugName, Argument: a.Argument, Value: value,
-		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace})
+		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace, RunTags: a.RunTags})
 	state := messages.CallState_QUEUED
 	if fresh, atGate := ctx.FindArrival(again); atGate {
 		state = ctx.StateOfArrival(fresh)

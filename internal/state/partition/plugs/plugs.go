@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -59,7 +60,7 @@ func message(rec *call.Record, p *messages.PlugTo, value []byte) *messages.Arriv
 		Id: messages.DeriveCallID(rec.ID().String(), p.Plug, 0, to).Bytes(), Socket: p.Target, Name: p.TargetName,
 		Plug: p.Plug, PlugName: p.Name, Argument: p.Argument, Value: value,
 		Parent: rec.Id, Tracking: rec.Tracking, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
-		Trace: messages.Follows(rec.Trace),
+		Trace: messages.Follows(rec.Trace), RunTags: tags.PassedOn(rec.Call),
 		Owner: rec.Owner, Priority: rec.Priority, Hops: rec.Hops + 1,
 	}
 }

@@ -137,7 +137,7 @@ func resultOf(copies []*messages.Copy) []byte {
 // record keeps a publish as a call of its queue, which ends at once.
 func record(ctx *apply.Context, q *socket.Socket, id messages.CallID, m *messages.Publish, result []byte) {
 	size := call.Size(m.Arguments)
-	rec := calls.Accept(ctx, q, id, &messages.Enqueue{Arguments: m.Arguments, Content: m.Content, Owner: m.Owner, Priority: m.Priority, Trace: m.Trace}, size)
+	rec := calls.Accept(ctx, q, id, &messages.Enqueue{Arguments: m.Arguments, Content: m.Content, Owner: m.Owner, Priority: m.Priority, Trace: m.Trace, RunTags: m.RunTags}, size)
 	rec.State, rec.RoutingKey = messages.CallState_QUEUED, m.RoutingKey
 	ctx.Enter(q, rec.State, size)
 	calls.Terminate(ctx, q, rec, messages.CallState_FINISHED, plugs.Ending{Result: result})
@@ -201,11 +201,11 @@ func Deliver(ctx *apply.Context, m *messages.Publish, c *messages.Copy) {
 	}
 	if k.Stage != socket.Open {
 		gates.NewDeadLetter(ctx, &messages.Arrival{Id: c.Id, Socket: c.Socket, Name: c.Name, Arguments: m.GetArguments(), Owner: m.GetOwner(),
-			Priority: m.GetPriority(), Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace())}, storedtext.TargetGone.At(ctx.Partition.Level, k.Config.Name))
+			Priority: m.GetPriority(), Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, storedtext.TargetGone.At(ctx.Partition.Level, k.Config.Name))
 		return
 	}
 	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: m.GetArguments(), Owner: m.GetOwner(), Priority: m.GetPriority(),
-		Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace())}, call.Size(m.GetArguments()))
+		Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, call.Size(m.GetArguments()))
 	rec.RoutingKey = m.GetRoutingKey()
 	calls.Wait(ctx, k, rec)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -30,11 +31,10 @@ func Partition(ctx *apply.Context, r *messages.Request) messages.GroupID {
 // Send creates the call or workflow of a request that passed Check, later in the same command. step
 // is nil for the request of a plain method. The mailbox's limits do not apply.
 func Send(ctx *apply.Context, parent *call.Record, r *messages.Request, id messages.CallID, step *messages.Step) {
-	m := &messages.SendCall{Name: cmp.Or(r.Name, r.Target), Step: step, Call: &messages.Enqueue{
+	m := &messages.SendCall{Name: cmp.Or(r.Name, r.Target), Step: step, Call: lineage.Submitted(parent.Call, r.RunTags, &messages.Enqueue{
 		Id: id.Bytes(), Socket: r.Socket, Arguments: r.Arguments, Delay: r.Delay, NotBefore: r.NotBefore,
 		Owner: calls.AccountOf(ctx, ctx.MustSocket(parent.Socket)), Priority: cmp.Or(r.Priority, parent.Priority),
-		Tracking: parent.Tracking, Parent: parent.Id, Trace: messages.Follows(parent.Trace),
-	}}
+	})}
 	if ctx.Partition.Level >= messages.LevelChildren { // an older server forwards these fields of a newer worker node
 		m.Call.Tags, m.Call.Policy = r.Tags, r.Policy
 	}
@@ -103,7 +103,7 @@ func fail(ctx *apply.Context, m *messages.SendCall, kind, reason string) {
 	c := m.Call
 	if m.Step == nil {
 		gates.NewDeadLetter(ctx, &messages.Arrival{Id: c.Id, Socket: c.Socket, Name: m.Name, Arguments: cmp.Or(c.Arguments, &messages.Arguments{}),
-			Owner: c.Owner, Priority: c.Priority, Tracking: c.Tracking, Parent: c.Parent, Trace: c.Trace}, reason)
+			Owner: c.Owner, Priority: c.Priority, Tracking: c.Tracking, Parent: c.Parent, Trace: c.Trace, RunTags: c.RunTags}, reason)
 		return
 	}
 	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Home: messages.CallIDFrom(c.Flowparent).Partition(), Ended: &messages.EndedStep{

@@ -277,7 +277,7 @@ func dropCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, block *cal
 		leaveRun(ctx, run, rec.Seq)
 	}
 	if !plant.On(plant.TagOutlivesCall) {
-		stateindex.DropTags(ctx.Tx, rec.Tags, rec.Seq)
+		stateindex.DropTags(ctx.Tx, rec.AllTags(), rec.Seq)
 	}
 	if rec.State == messages.CallState_FAILED || rec.State == messages.CallState_EXPIRED {
 		DropLetter(ctx, dead.Letter{At: rec.Finished, Kind: dead.Call, Seq: rec.Seq})

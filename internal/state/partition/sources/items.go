@@ -107,7 +107,7 @@ func reject(ctx *apply.Context, item *messages.IngestItem, id messages.CallID, r
 	c, p := item.Call, item.Publish
 	gates.NewDeadLetter(ctx, &messages.Arrival{
 		Id: id.Bytes(), Tracking: id.Bytes(), Name: item.Name, Socket: cmp.Or(c.GetSocket(), p.GetQueue()), Owner: cmp.Or(c.GetOwner(), p.GetOwner()),
-		Arguments: cmp.Or(c.GetArguments(), p.GetArguments(), &messages.Arguments{}), Priority: c.GetPriority(), RoutingKey: p.GetRoutingKey(),
+		Arguments: cmp.Or(c.GetArguments(), p.GetArguments(), &messages.Arguments{}), Priority: c.GetPriority(), RoutingKey: p.GetRoutingKey(), RunTags: c.GetRunTags(),
 	}, item.Origin+": "+reason)
 	return deadLetter
 }

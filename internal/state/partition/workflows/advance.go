@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -137,8 +138,8 @@ func end(ctx *apply.Context, rec *call.Record, e *workflow.End) {
 		return
 	}
 	why := workflow.Told(e.Failure)
-	other := accept(ctx, messages.StepID(rec.ID(), 0, 0, ctx.Group), &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
-		Owner: rec.Owner, Priority: rec.Priority, Tracking: rec.Tracking, Parent: rec.Id, Trace: messages.Follows(rec.Trace), Tags: ctx.ChildTags(rec.Call, nil)}, rec.Name+" on_error")
+	other := accept(ctx, messages.StepID(rec.ID(), 0, 0, ctx.Group), lineage.Submitted(rec.Call, nil, &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
+		Owner: rec.Owner, Priority: rec.Priority, Tags: ctx.ChildTags(rec.Call, nil)}), rec.Name+" on_error")
 	other.Hops = rec.Hops + 1
 	ctx.Recent.Calls.Put(ctx.Tx, other)
 	workflow.StoreTree(ctx.Tx, values.OfWorkflows{Ctx: ctx}, other.Seq, parts, 0, workflow.Load(ctx.Tx, rec.Seq).Pinned)

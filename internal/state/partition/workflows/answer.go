@@ -3,6 +3,7 @@ package workflows
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -46,8 +47,8 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 // acceptAnswer creates the workflow that a call waits for. source is the step of an earlier round
 // that returned it, or nil if the call itself did.
 func acceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, source []byte, step *messages.Step) *call.Record {
-	child := accept(ctx, messages.CallIDFrom(rec.Workflow), &messages.Enqueue{Arguments: m.GetCall().GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
-		Tracking: rec.Tracking, Parent: rec.Id, Taskparent: source, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace), Tags: ctx.ChildTags(rec.Call, nil)}, m.Name)
+	child := accept(ctx, messages.CallIDFrom(rec.Workflow), lineage.Child(rec.Call, &messages.Enqueue{Arguments: m.GetCall().GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
+		Taskparent: source, Flowparent: rec.Id, Tags: ctx.ChildTags(rec.Call, nil)}), m.Name)
 	step.Workflow, step.Answers, step.Path = rec.Seq, true, rec.GetStep().GetPath()
 	step.Holds = calls.HeldKeys(ctx, rec)
 	calls.Supervise(ctx, rec, step, child.ID())

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -23,9 +24,8 @@ import (
 // workflow in this partition, unless it is a single call.
 func begin(ctx *apply.Context, home *call.Record, b workflow.Begin) {
 	to := partitionOf(ctx, b.Part)
-	c := &messages.Enqueue{Id: messages.StepID(home.ID(), b.Step.Part, b.Step.Member, to).Bytes(), Socket: b.Part.Socket, Owner: home.Owner,
-		Priority: home.Priority, Tracking: home.Tracking, Parent: home.Id, Taskparent: b.Source, Flowparent: home.Id, Trace: messages.Follows(home.Trace),
-		Tags: ctx.ChildTags(home.Call, nil)}
+	c := lineage.Submitted(home.Call, nil, &messages.Enqueue{Id: messages.StepID(home.ID(), b.Step.Part, b.Step.Member, to).Bytes(), Socket: b.Part.Socket, Owner: home.Owner,
+		Priority: home.Priority, Taskparent: b.Source, Flowparent: home.Id, Tags: ctx.ChildTags(home.Call, nil)})
 	if b.Part.Priority != 0 {
 		c.Priority = b.Part.Priority
 	}

@@ -121,7 +121,7 @@ func (b *Block) tell(r *Record, seq uint64, content []byte) {
 		r.Tracking = r.Id
 	}
 	r.Socket, r.Name, r.Owner, r.Received, r.Priority, r.Tags = c.Socket, c.Name, c.Owner, c.Received, c.Priority, c.Tags
-	r.Policy = c.Policy
+	r.Policy, r.RunTags = c.Policy, c.RunTags
 }
 
 // opened reads records of a view one after the other. Neighbours are of one block,

@@ -19,6 +19,7 @@ const (
 
 	Interrupted = "interrupted" // the attempt was asked to stop, because its commit was withdrawn
 	Restarted   = "restart"     // the attempt started again, because another call ended its process
+	Tags        = "tags"        // some of the tags that an attempt has set were not stored
 
 	// Of workflows:
 	Paused    = "paused"

@@ -33,6 +33,7 @@ func Search(view kv.View, from uint64, limit int, wanted func(*messages.Call) bo
 				block = OpenBlock(view, last)
 			}
 			c.Socket, c.Tracking, c.Parent, c.Tags = block.common.Socket, block.common.Tracking, block.common.Parent, block.common.Tags
+			c.RunTags = block.common.RunTags
 		}
 		if wanted(&c) {
 			found = append(found, Place{Seq: seqOf(k)})
@@ -101,6 +102,10 @@ func decodeRelatives(value []byte, c *messages.Call) (block uint64) {
 			c.Tags = append(c.Tags, string(text))
 		case 150:
 			c.Asked = text
+		case 720:
+			c.RunTags = decodeRunTags(text)
+		case 721:
+			c.SetTags = append(c.SetTags, string(text))
 		}
 	}
 	return block

@@ -89,5 +89,17 @@ func (r *Record) setBytes(field protowire.Number, text []byte) {
 		r.SeenState = text
 	case 310:
 		r.SeenEntries = text
+	case 720:
+		r.RunTags = decodeRunTags(text)
+	case 721:
+		r.SetTags = append(r.SetTags, string(text))
 	}
+}
+
+func decodeRunTags(encoded []byte) *messages.RunTags {
+	tags := new(messages.RunTags)
+	if err := messages.Decode(encoded, tags); err != nil {
+		codec.Fail("cannot decode a call's run tags: %v", err)
+	}
+	return tags
 }

@@ -36,7 +36,7 @@ func JoinedCall(arrival []byte, c *messages.Call) *messages.Call {
 func UnjoinedCall(a *messages.Arrival) *messages.Call {
 	c := &messages.Call{Id: a.Id, Socket: a.Socket, Name: a.Name, State: messages.CallState_WAITING, Owner: a.Owner,
 		Received: a.Received, Finished: a.Ended, Lastupdated: max(a.Received, a.Ended), Tracking: a.Tracking, Trace: a.Trace, Parent: a.Parent,
-		Taskparent: a.Taskparent, Flowparent: a.Flowparent, Priority: a.Priority, Hops: a.Hops, Plug: a.PlugName,
+		Taskparent: a.Taskparent, Flowparent: a.Flowparent, Priority: a.Priority, Hops: a.Hops, Plug: a.PlugName, RunTags: a.RunTags,
 		Size:   messages.ValueSize(a.Value) + call.Size(a.Arguments),
 		Events: []*messages.Event{{Name: call.Received, Time: a.Received}}}
 	switch a.State {

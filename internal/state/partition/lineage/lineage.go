@@ -1,0 +1,29 @@
+// Package lineage derives a new call from the call that caused it. It decides which run, trace and run
+// tags the new call gets. Reminders, schedules and sinks start new runs, and do not use it.
+package lineage
+
+import (
+	"github.com/elasticcode/flow/internal/state/partition/tags"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Child makes e a child of a call, and returns e.
+func Child(parent *messages.Call, e *messages.Enqueue) *messages.Enqueue {
+	e.Tracking, e.Parent, e.Trace, e.RunTags = parent.Tracking, parent.Id, messages.Follows(parent.Trace), tags.PassedOn(parent)
+	return e
+}
+
+// Submitted is like Child, for a call that a durable function, workflow or method submits. Such a call
+// may be a compensation, so its inherited tags are protected. changes are as in Request.RunTags.
+func Submitted(parent *messages.Call, changes []string, e *messages.Enqueue) *messages.Enqueue {
+	e = Child(parent, e)
+	e.RunTags = tags.Submitted(e.RunTags, changes)
+	return e
+}
+
+// Rerun makes e a repetition of a call, with the tags that the call was sent with. It returns e.
+func Rerun(old *messages.Call, e *messages.Enqueue) *messages.Enqueue {
+	e = Child(old, e)
+	e.Tags, e.RunTags = old.Tags, old.RunTags
+	return e
+}
