@@ -48,7 +48,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "batch", "read of an earlier version", "notification ahead", "TURN_CANCELLED", noteSharedEntry, noteClaimRefused} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "protected tag", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "batch", "read of an earlier version", "notification ahead", "TURN_CANCELLED", noteSharedEntry, noteClaimRefused} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -208,6 +208,7 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 			w.count("home", e.HomeWait > 0)
 			w.count("step", e.Kind.IsStep())
 			w.count("replayed step", e.Kind.IsStep() && len(e.Turn.GetHistory()) > 0)
+			w.count("protected tag", e.RunTags.GetProtected() != 0)
 			w.count("pinned start", e.Code != nil)
 		case *messages.Ended:
 			w.count("follower", len(e.Call.Leader) > 0)
@@ -340,9 +341,9 @@ func (w *statefulWalk) submit(a standin.Action) messages.CallID {
 	w.calls++
 	p, key := w.side(a.Target), fmt.Sprint("s", w.calls)
 	id := messages.NewCallID(key, p.group, 0)
-	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay, Tags: a.Tags}
+	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay, Tags: a.Tags, RunTags: standin.RunTags(key)}
 	if a.Verb == standin.SubmitBatch {
-		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls[:min(len(a.Calls), 10)]} // the walk's verdicts need few calls
+		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls[:min(len(a.Calls), 10)], RunTags: standin.RunTags(key)} // the walk's verdicts need few calls
 	}
 	if refusal := w.do(p, m).GetError(); refusal != nil {
 		w.t.Fatalf("seed %d: %v", w.seed, refusal)
@@ -460,7 +461,7 @@ func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (
 		commands = append(commands, m)
 		w.counts["append"]++
 	}
-	end := proto.CloneOf(a.End)
+	end := standin.WithTags(s, a.End)
 	switch n := w.rng.IntN(100); {
 	case n < w.crashes:
 		commands, end = commands[:w.rng.IntN(len(commands)+1)], &messages.Complete{Outcome: messages.Outcome_CRASH}

@@ -143,9 +143,13 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 	for _, call := range a.Calls {
 		data = append(data, "["+string(bytes.Join(call.Positional, []byte(",")))+"]")
 	}
+	var runTags []string
+	if !upgrading() {
+		runTags = standin.RunTags(key).GetPairs()
+	}
 	twin.Note("submitting " + key)
 	if a.Verb == standin.Submit {
-		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, Tags: a.Tags, WaitFull: true})
+		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, Tags: a.Tags, RunTags: runTags, WaitFull: true})
 		if err != nil {
 			twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 			return nil
@@ -156,7 +160,7 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 	if rand.IntN(laneOneIn) == 0 {
 		return sendLane(ctx, c, a.Target, key, data, nil)
 	}
-	r, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: a.Target, Data: data, Id: key})
+	r, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: a.Target, Data: data, Id: key, RunTags: runTags})
 	if err != nil {
 		twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 		return nil

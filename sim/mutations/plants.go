@@ -217,6 +217,8 @@ func mutations() []mutation {
 		{bug: plant.BaseUnchecked, pkg: "sim", test: statefulWalk},
 		{bug: plant.SubmitOnFailure, pkg: "sim", test: statefulWalk},
 		{bug: plant.NotifyOnFailure, pkg: "sim", test: statefulWalk},
+		{bug: plant.ReminderInherits, pkg: "sim", test: statefulWalk},
+		{bug: plant.StaleTagIndex, pkg: "sim", test: statefulWalk},
 		{bug: plant.MapReadIgnoresTag, pkg: "sim", test: statefulWalk},
 		{bug: plant.TagIsCounter, pkg: "sim", test: statefulWalk},
 		{bug: plant.ReservedNumberReused, pkg: "sim", test: statefulWalk},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,7 +102,7 @@ func (c *child) serve(q request, v Vice) (followed, lives bool) {
 		end.Result = []byte("{no JSON")
 	}
 	followed = q.followed && c.begins(q.seq+1)
-	answer := append(changesFrame(q.seq, end.Changes), doneFrame(q.seq, followed, end.Outcome, end.Result, end.Failure, began.UnixNano(), time.Now().UnixNano())...)
+	answer := slices.Concat(tagsFrame(q.seq, end.SetTags), changesFrame(q.seq, end.Changes), doneFrame(q.seq, followed, end.Outcome, end.Result, end.Failure, began.UnixNano(), time.Now().UnixNano()))
 	c.note(fmt.Sprintf("done %s %d %s", q.call, q.attempt, end.Outcome))
 	return followed, c.answer(answer, v)
 }

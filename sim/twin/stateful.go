@@ -22,6 +22,7 @@ const (
 	frameAppended = 5 // to the worker
 	frameChanges  = 13
 	frameAppend   = 14
+	frameTags     = 24
 
 	missed messages.Outcome = 101
 )
@@ -54,8 +55,9 @@ type callContext struct {
 	Checkpoint json.RawMessage
 	State      json.RawMessage
 	Tag, After string
-	ActorID    string `json:"actor_id"`
-	RunAhead   bool   `json:"run_ahead"`
+	ActorID    string            `json:"actor_id"`
+	RunAhead   bool              `json:"run_ahead"`
+	RunTags    map[string]string `json:"run_tags"`
 	Step       *struct {
 		Parent  string
 		Request uint32
@@ -104,6 +106,9 @@ func (q request) start() (*messages.Start, error) {
 	s.Kind = messages.FunctionKind(messages.FunctionKind_value["FUNCTION_"+strings.ToUpper(c.Kind)])
 	s.State, s.Checkpoint = c.State, c.Checkpoint
 	s.ActorId, s.StateTag, s.RunAhead, s.After = c.ActorID, c.Tag, c.RunAhead, c.After
+	if tenant, ok := c.RunTags["tenant"]; ok {
+		s.RunTags = &messages.RunTags{Pairs: []string{"tenant=" + tenant}}
+	}
 	if c.Turn != nil {
 		s.Turn = &messages.TurnStart{Turn: c.Turn.message(), Round: c.Turn.Round, Tag: c.Turn.Tag, Version: c.Turn.Version}
 		for _, t := range c.Turn.History {
@@ -147,7 +152,7 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 	}
 	var requests, reminders, awaits, replies []object
 	for _, r := range c.Requests {
-		requests = append(requests, object{"kind": strings.ToLower(strings.TrimPrefix(r.Kind.String(), "REQUEST_")), "number": r.Number, "target": r.Target,
+		requests = append(requests, object{"kind": strings.ToLower(strings.TrimPrefix(r.Kind.String(), "REQUEST_")), "number": r.Number, "target": r.Target, "run_tags": r.RunTags,
 			"args": argumentList(r.Arguments), "delay": r.Delay, "of": r.Of, "event": r.Event, "digest": hex.EncodeToString(r.Digest), "ordinal": r.Ordinal, "awaited": r.Awaited})
 	}
 	for _, r := range c.Reminders {
@@ -176,6 +181,15 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 		panic(err) // the stand-ins produce valid JSON
 	}
 	return frame(frameChanges, append(binary.BigEndian.AppendUint64(nil, seq), text...))
+}
+
+// tagsFrame encodes the tags that an attempt has set. It returns nil if there are none.
+func tagsFrame(seq uint64, tags []string) []byte {
+	if len(tags) == 0 {
+		return nil
+	}
+	text, _ := json.Marshal(tags) // strings always have a JSON form
+	return frame(frameTags, append(binary.BigEndian.AppendUint64(nil, seq), text...))
 }
 
 func argumentList(a *messages.Arguments) (list []json.RawMessage) {
@@ -241,7 +255,7 @@ func (c *child) runStateful(q request) *messages.Complete {
 			return nil
 		}
 	}
-	return a.End
+	return standin.WithTags(s, a.End)
 }
 
 // awaitAppended waits for an appended frame, and retains the calls that arrive before it.
