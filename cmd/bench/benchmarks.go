@@ -26,6 +26,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	python.Client,
 	python.Callers,
 	python.Options,
+	python.RunTags,
 	python.Spellings,
 	python.Memory,
 	python.Editions,
