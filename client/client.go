@@ -141,6 +141,7 @@ type lane struct {
 	tables  messagesconnect.TablesClient
 
 	mailboxes  messagesconnect.MailboxesClient
+	limits     messagesconnect.LimitsClient
 	actors     messagesconnect.ActorsClient
 	journals   messagesconnect.JournalsClient
 	generators messagesconnect.GeneratorsClient
@@ -268,6 +269,7 @@ func (c *Client) newNode(address string) *node {
 			compose: messagesconnect.NewComposeClient(h, urlOf(address), options...),
 			tables:  messagesconnect.NewTablesClient(h, urlOf(address), options...),
 
+			limits:     messagesconnect.NewLimitsClient(h, urlOf(address), options...),
 			mailboxes:  messagesconnect.NewMailboxesClient(h, urlOf(address), options...),
 			actors:     messagesconnect.NewActorsClient(h, urlOf(address), options...),
 			journals:   messagesconnect.NewJournalsClient(h, urlOf(address), options...),

@@ -25,7 +25,7 @@ func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 		return nil, err
 	}
 	return do(ctx, c, func(ctx context.Context, to *lane) (*Answer, error) {
-		for _, service := range []any{to.tasks, to.objects, to.whole, to.access, to.flows, to.compose, to.tables, to.mailboxes, to.actors, to.journals, to.generators, to.recordings, to.metrics} {
+		for _, service := range []any{to.tasks, to.objects, to.whole, to.access, to.flows, to.compose, to.tables, to.mailboxes, to.limits, to.actors, to.journals, to.generators, to.recordings, to.metrics} {
 			if s, ok := service.(Service); ok {
 				return answer(method(s, ctx, connect.NewRequest(m)))
 			}

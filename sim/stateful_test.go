@@ -126,7 +126,7 @@ func (w *statefulWalk) side(socket string) *walkSide {
 
 func (w *statefulWalk) configure(s standin.Socket) {
 	f, _ := standin.Find(s.Function)
-	m := &messages.ConfigureSocket{Socket: s.Name, Name: s.Name, Processor: s.Processor(), Function: s.Function, Kind: f.Kind, Keys: s.Keys, RunAhead: s.RunsAhead()}
+	m := &messages.ConfigureSocket{Socket: s.Name, Name: s.Name, Processor: s.Processor(), Function: s.Function, Kind: f.Kind, Keys: s.Keys, RunAhead: s.RunsAhead(), SharedLimit: s.Limit}
 	if s.Keys.GetPer() != "" {
 		m.Keys.Position = 1
 	}

@@ -214,6 +214,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewComposeHandler(compose.New(objects.Composing{Service: model}), options...))
 	mailboxes, actors := keyed.New(cluster, reader, calls.Blobs)
 	paths.service(messagesconnect.NewMailboxesHandler(mailboxes, options...))
+	paths.service(messagesconnect.NewLimitsHandler(keyed.NewLimits(cluster, reader), options...))
 	paths.service(messagesconnect.NewActorsHandler(actors, options...))
 	durable := journals.New(calls, cluster, reader, waiting, guard)
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))

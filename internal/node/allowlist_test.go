@@ -43,7 +43,7 @@ var (
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered
-		ConfigureIndexes PruneIndexes ImportActors ExpectSocket AbandonSockets
+		ConfigureLimits OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors ExpectSocket AbandonSockets
 		BeginRepair EndRepair SetForming
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
 		Backfill ChangeSchedule FireSchedules TransferSchedules
@@ -57,7 +57,7 @@ var (
 
 	allowedQueries = strings.Fields("chunks journal map pins")
 	deniedQueries  = strings.Fields(`call canary code list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
-		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data`)
+		calls key resolve limits mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"

@@ -70,6 +70,7 @@ type requestFrame struct {
 	RunTags   []string          `json:"run_tags"`
 	Policy    json.RawMessage   `json:"policy"`
 	Of        uint32            `json:"of"`
+	Limit     string            `json:"shared_limit"`
 	Digest    string            `json:"digest"`
 	Ordinal   uint32            `json:"ordinal"`
 	Line      string            `json:"line"`
@@ -136,7 +137,7 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 	case "workflow":
 		r.Kind, r.Workflow = messages.RequestKind_REQUEST_WORKFLOW, f.Tree
 	case "step":
-		r.Kind = messages.RequestKind_REQUEST_STEP
+		r.Kind, r.SharedLimit = messages.RequestKind_REQUEST_STEP, f.Limit
 	case "cancel":
 		r.Kind = messages.RequestKind_REQUEST_CANCEL
 	case "answer":

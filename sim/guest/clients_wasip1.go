@@ -166,7 +166,11 @@ func (l load) objects() []*messages.Object {
 			Type: p.Type, Source: p.From, Target: p.To, Argument: p.Argument, Queue: queue}}})
 	}
 	if l.flow.Stateful > 0 && !upgrading() {
-		all = append(all, statefulObjects(standin.Sockets())...)
+		sockets := standin.Sockets()
+		if l.flow.Limits {
+			sockets = standin.LimitedSockets()
+		}
+		all = append(all, statefulObjects(sockets)...)
 	}
 	if l.flow.Repairers > 0 {
 		all = append(all, statefulObjects(standin.OrderSockets())...)

@@ -40,7 +40,7 @@ func statefulObjects(sockets []standin.Socket) (all []*messages.Object) {
 		k := s.Keys
 		all = append(all, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: s.Name, Spec: &messages.Object_Socket{Socket: &messages.Socket{
 			Processor: s.Processor(), Queue: queue, Function: s.Function, Per: k.GetPer(), KeyConcurrency: k.GetConcurrency(), KeyRate: k.GetRate(),
-			Busy: k.GetBusy(), Debounce: k.GetDebounce(), MaxWait: k.GetMaxWait(), Cache: k.GetCache(), RunAhead: s.RunsAhead()}}})
+			Busy: k.GetBusy(), Debounce: k.GetDebounce(), MaxWait: k.GetMaxWait(), Cache: k.GetCache(), RunAhead: s.RunsAhead(), SharedLimit: s.Limit}}})
 		if s.Plug != "" {
 			all = append(all, &messages.Object{Kind: messages.Kind_KIND_PLUG, Name: "from-" + s.Name, Spec: &messages.Object_Plug{Plug: &messages.Plug{
 				Type: s.Plug, Source: s.Name, Target: standin.Sink, Queue: queue}}})

@@ -224,6 +224,7 @@ func mutations() []mutation {
 		{bug: plant.ReservedNumberReused, pkg: "sim", test: statefulWalk},
 		{bug: plant.ClaimIgnoresCancel, pkg: "sim", test: statefulWalk},
 		{bug: plant.PermitFreedOnSuspend, pkg: "sim", test: statefulWalk},
+		{bug: plant.LimitPlaceLeaks, pkg: "sim", test: "TestSharedLimitsHoldUnderFaults"},
 		{bug: plant.PermitFreedOnAbort, pkg: "sim", test: statefulWalk},
 		{bug: plant.CancelLostOnContinue, pkg: "sim", test: statefulWalk},
 		{bug: plant.SeedKeptOnContinue, pkg: "sim", test: statefulWalk},

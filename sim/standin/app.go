@@ -73,6 +73,7 @@ type Socket struct {
 	Function string
 	Keys     *messages.KeyRules // without the position of the key
 	Plug     string             // the type of its plug to Sink, if it has one
+	Limit    string             // the name of its shared limit, if it has one
 }
 
 // Processor returns the name of the socket's processor.

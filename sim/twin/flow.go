@@ -38,6 +38,7 @@ type Flow struct {
 	Importers int `json:"importers,omitempty" yaml:"importers"` // the number of clients that export and import actors
 
 	Indexes bool `json:"indexes,omitempty" yaml:"indexes"` // the stateful actors have indexes, which a client rebuilds and searches
+	Limits  bool `json:"limits,omitempty" yaml:"limits"`   // the stateful functions share limits
 
 	// Repairers is the number of operators that repair orders after bad releases. The checkers of stateful
 	// clients do not follow rewinds, so a flow cannot have both.
@@ -185,6 +186,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.Importers < 0 || f.Importers > f.Stateful {
 		return fmt.Errorf("invalid importers %d: must be from 0 to the number of stateful clients", f.Importers)
+	}
+	if f.Limits && f.Stateful == 0 {
+		return fmt.Errorf("limits needs stateful clients")
 	}
 	if f.Indexes && f.Stateful == 0 {
 		return fmt.Errorf("indexes need at least one stateful client")

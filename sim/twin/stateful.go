@@ -49,6 +49,13 @@ func declareIndexes(functions []*messages.Function, commit string) {
 	}
 }
 
+// declareLimit adds the declaration of standin.Limit to a function.
+func declareLimit(f *messages.Function) {
+	l := standin.Limit()
+	value := fmt.Sprintf(`[{"name":%q,"concurrency":%d,"key_concurrency":%d}]`, l.Name, l.Concurrency, l.KeyConcurrency)
+	f.Settings = append(f.Settings, &messages.Setting{Name: "limits", Value: value})
+}
+
 // callContext is the last argument of a call that is not plain.
 type callContext struct {
 	Kind       string

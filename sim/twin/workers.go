@@ -26,6 +26,9 @@ func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*me
 		if s.Flow.Indexes {
 			declareIndexes(functions, commit)
 		}
+		if s.Flow.Limits {
+			declareLimit(functions[0])
+		}
 		return commit, functions, nil
 	}
 	return Commit, s.Flow.signatures(), nil

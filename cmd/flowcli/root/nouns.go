@@ -47,6 +47,8 @@ func nouns() []noun {
 			instead: "actors do not need to be created; call a method with any ID, such as: flowcli run shop.Cart.add ID ARG"},
 		{name: "mailbox", plural: "mailboxes", list: "ls mailboxes", show: "ls mailboxes", update: "update mailbox",
 			instead: "mailboxes are created and deleted automatically; to remove a mailbox's own limits, use flowcli update mailbox --reset"},
+		{name: "limit", plural: "limits", list: "ls limits", show: "ls limits", update: "update limit",
+			instead: "the code declares shared limits, and flowcli spawn --prune drops those that it no longer declares"},
 		{name: "slot", plural: "slots", list: "ls slots", show: "ls slots", instead: "to change a processor's slots, run: flowcli update processor NAME -w NUMBER"},
 		{name: "demand", plural: "demand", list: "ls demand", show: "ls demand", instead: readOnly},
 		{name: "flow", plural: "flows", list: "ls flows", show: "ls flows", instead: "a flow consists of sockets and plugs; see flowcli add plug --help"},

@@ -39,7 +39,7 @@ func CallDocument(c *messages.CallInfo) document.Object {
 	if c.Kind != messages.FunctionKind_FUNCTION_PLAIN {
 		d = append(d, document.Member{Name: "kind", Value: c.Kind.Word()})
 	}
-	for _, m := range [][2]string{{"held", c.Held}, {"not_before", Clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
+	for _, m := range [][2]string{{"held", c.Held}, {"not_before", Clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"shared_limit", c.SharedLimit}, {"limit_key", c.LimitKey}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
 		if m[1] != "" {
 			d = append(d, document.Member{Name: m[0], Value: m[1]})
 		}

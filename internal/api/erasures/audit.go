@@ -18,7 +18,7 @@ type auditField struct{ object, text string }
 
 // blankedAudit returns new fields for the audit records that name a selected call, key or actor.
 func (s *plan) blankedAudit(view kv.View) (blanked []*messages.BlankedAudit) {
-	replacements := s.replacements()
+	replacements := s.replacements(view)
 	var records []*messages.Audited
 	var next []byte
 	for more := true; more; more = next != nil {
@@ -37,10 +37,13 @@ func (s *plan) blankedAudit(view kv.View) (blanked []*messages.BlankedAudit) {
 }
 
 // replacements returns the blanked forms of the fields that package keyed records.
-func (s *plan) replacements() map[auditField]string {
+func (s *plan) replacements(view kv.View) map[auditField]string {
 	all := map[auditField]string{}
 	add := func(object, prefix, key string) { all[auditField{object, prefix + key}] = prefix + blank }
 	for _, c := range s.Calls {
+		if c.LimitKey != "" {
+			add(c.LimitProcessor, "limit "+c.SharedLimit+" key ", c.LimitKey)
+		}
 		if c.Key != "" {
 			add(c.Socket, "mailbox ", c.Key)
 		}
@@ -55,6 +58,11 @@ func (s *plan) replacements() map[auditField]string {
 		}
 		if a.Command != nil {
 			add(a.Command.Processor, "actor "+a.Command.Class+" ", a.ID)
+			for _, l := range model.Limits(view, a.Command.Processor) {
+				if l.PerTag == "" {
+					add(a.Command.Processor, "limit "+l.Name+" key ", a.ID)
+				}
+			}
 		}
 	}
 	return all

@@ -75,6 +75,8 @@ func Sign(ctx context.Context, change proto.Message) {
 		m.By = by
 	case *messages.PruneIndexes:
 		m.By = by
+	case *messages.PruneLimits:
+		m.By = by
 	case *messages.RecordEdit:
 		m.By = by
 	case *messages.BeginErasure:

@@ -76,7 +76,7 @@ func checkOverride(op, subject string, socket *messages.Socket, m *messages.Conf
 	switch _, err := rate.Parse(m.GetRate()); {
 	case !limits && m.Paused == nil && !m.Clear:
 		return invalid("no change was specified").WithHint("set concurrency, rate, paused or clear")
-	case limits && socket.Kind.Method():
+	case limits && socket.GetKind().Method():
 		return invalid("cannot change the limits of an actor: an actor runs one call at a time, and can only be paused or resumed")
 	case m.GetConcurrency() < 0:
 		return invalid("concurrency must not be negative, got %d", m.GetConcurrency()).WithHint("0 means no limit")

@@ -1,5 +1,5 @@
-// Package keyed serves flow.v1.Mailboxes and flow.v1.Actors: the keyed mailboxes of sockets, and the
-// state of actors.
+// Package keyed serves flow.v1.Mailboxes, flow.v1.Limits and flow.v1.Actors: the keyed mailboxes of
+// sockets, the shared limits of processors, and the state of actors.
 package keyed
 
 import (
@@ -20,7 +20,7 @@ import (
 
 const defaultRows = 100
 
-// service holds what both services depend on.
+// service holds what the services depend on.
 type service struct {
 	cluster backend.Cluster
 	reads   *backend.Reader
@@ -69,6 +69,8 @@ func detailOf(command proto.Message) string {
 			return "deleted"
 		}
 		return "set"
+	case *messages.OverrideLimit:
+		return detailOf(asKeyOverride(m))
 	case *messages.ConfigureKey:
 		if m.Clear {
 			parts = append(parts, "cleared")

@@ -35,6 +35,9 @@ func supportedFunctions(level uint32, module string, functions []*messages.Funct
 	if err := model.KnowsIndexes(level, functions); err != nil {
 		return nil, err
 	}
+	if err := model.KnowsLimitsOf(level, &messages.Manifest{Functions: functions}); err != nil {
+		return nil, err
+	}
 	if level < messages.LevelBlobs {
 		functions = withoutBlobTypes(functions)
 	}

@@ -18,6 +18,11 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 		return messages.Errorf(messages.Invalid, "change", "the configuration", "the request has fields that this node (version %s) does not support", messages.Version).
 			WithHint("the client is newer than the node; upgrade the nodes to the client's version")
 	}
+	if sets(command, func(o *messages.Object) bool { return o.GetSocket().GetSharedLimit() != "" }) {
+		if refusal := model.KnowsLimits(o.cluster.Level(), "change", "the configuration"); refusal != nil {
+			return refusal
+		}
+	}
 	needs, secrets := usesNewFields(command)
 	placing := adds(command, func(p *messages.Processor) bool { return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != "" })
 	forces := adds(command, (*messages.Processor).GetForceMin)

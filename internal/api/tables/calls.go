@@ -19,7 +19,10 @@ func (r *reading) call() *Table {
 	columns := append(callColumns(),
 		column("socket_id", "text", "ID of the socket that currently has this name", func(c call) any { return r.socketOf(c).GetId() }),
 		column("task_id", "text", "ID of that socket's task", func(c call) any { return r.socketOf(c).GetSocket().GetTask() }),
-		tagColumn())
+		tagColumn(),
+		hidden(column("cause", "text", "what the call is waiting for, in one word such as shared_limit", func(c call) any { return c.Cause })),
+		hidden(column("shared_limit", "text", "shared limit that the call waits for, or that its last attempt counted toward", func(c call) any { return c.SharedLimit })),
+		hidden(column("limit_key", "text", "the call's key in that limit", func(c call) any { return c.LimitKey })))
 	for i := range columns {
 		switch columns[i].Name {
 		case "received":
@@ -31,6 +34,12 @@ func (r *reading) call() *Table {
 		}
 	}
 	return &Table{Name: "call", About: "one invocation of a socket", Columns: columns, open: r.openTaggedCalls, rowID: callRowID}
+}
+
+// hidden keeps a new column from changing the meaning of existing statements.
+func hidden(c Column) Column {
+	c.Hidden = true
+	return c
 }
 
 func callRowID(row any) (int64, error) {

@@ -143,6 +143,7 @@ const (
 	ReservedNumberReused Bug = "reserved-number-reused"  // the lease after a refused claim has the claimed turn's attempt number
 	ClaimIgnoresCancel   Bug = "claim-ignores-cancel"    // a turn is claimed although a cancellation is pending
 	PermitFreedOnSuspend Bug = "permit-freed-on-suspend" // a suspended call releases its permit
+	LimitPlaceLeaks      Bug = "limit-place-leaks"       // an attempt on a lost node keeps its place in a shared limit
 	PermitFreedOnAbort   Bug = "permit-freed-on-abort"   // a cancelled call releases its permit while its worker still runs
 	CancelLostOnContinue Bug = "cancel-lost-on-continue" // continue_as_new drops a pending cancellation
 	SeedKeptOnContinue   Bug = "seed-kept-on-continue"   // continue_as_new keeps the seed

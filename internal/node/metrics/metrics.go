@@ -41,7 +41,7 @@ func New() *Server {
 		Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14), // to 4 s
 	}, []string{"group"})}
 	m.Registry.MustRegister(m.commits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	m.Registry.MustRegister(newNodeFigures(&m.Parts), newDemandFigures(&m.Parts))
+	m.Registry.MustRegister(newNodeFigures(&m.Parts), newDemandFigures(&m.Parts), newLimitFigures(&m.Parts))
 	return m
 }
 

@@ -89,6 +89,10 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		page, err := partition.Mailboxes(view, q.Mailboxes)
 		to.Mailboxes = page
 		return err
+	case *messages.QueryRequest_Limits:
+		page, err := partition.Limits(view, q.Limits)
+		to.Limits = page
+		return err
 	case *messages.QueryRequest_Actors:
 		page, err := partition.Actors(view, messages.GroupID(request.GetGroup()), q.Actors)
 		to.Actors = page

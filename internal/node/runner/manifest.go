@@ -14,6 +14,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/calendar"
 	"github.com/elasticcode/flow/internal/code/annotation"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/setting"
 )
@@ -33,6 +34,9 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 	}
 	if err := checkManifest(m); err != nil {
 		return nil, err
+	}
+	if refusal := model.CheckDeclaredLimits("read settings of", m); refusal != nil {
+		return nil, refusal
 	}
 	for _, f := range m.Functions {
 		annotation.Describe(f)

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -158,7 +159,7 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 // ready returns the event for a worker's manifest, which fails if the network's level is too low for it.
 func (w Workers) ready(m *messages.Manifest, err error) agent.Ready {
 	if err == nil && w.Level != nil {
-		err = model.KnowsIndexes(w.Level(), m.Functions)
+		err = cmp.Or(model.KnowsIndexes(w.Level(), m.Functions), model.KnowsLimitsOf(w.Level(), m))
 	}
 	if err != nil {
 		return agent.Ready{Err: err}

@@ -91,8 +91,12 @@ func findActors(m *messages.FindActorsRequest) []Need {
 	return needs
 }
 
-func pruneIndexes(m *messages.PruneIndexesRequest) []Need {
-	return []Need{on(messages.Kind_KIND_PROCESSOR, m.Processor, EditProcessorCode)}
+// onProcessor returns the rule of a method that needs a permission on the processor that it names.
+func onProcessor[M interface {
+	proto.Message
+	GetProcessor() string
+}](right Right) Rule {
+	return requires(func(m M) []Need { return []Need{on(messages.Kind_KIND_PROCESSOR, m.GetProcessor(), right)} })
 }
 
 // socketMetrics returns the rule of a method that reads metrics. Each named socket needs READ_SOCKET.
@@ -128,6 +132,7 @@ const (
 	accounts = "/flow.v1.Access/"
 
 	metrics    = "/flow.v1.Metrics/"
+	limits     = "/flow.v1.Limits/"
 	mailboxes  = "/flow.v1.Mailboxes/"
 	actors     = "/flow.v1.Actors/"
 	journals   = "/flow.v1.Journals/"
@@ -197,13 +202,17 @@ var methods = map[string]Rule{
 	mailboxes + "List":   socket[*messages.ListMailboxesRequest](readSocket),
 	mailboxes + "Update": socket[*messages.UpdateMailboxRequest]("UPDATE_SOCKET"),
 
+	limits + "List":   onProcessor[*messages.ListLimitsRequest](readSocket),
+	limits + "Update": onProcessor[*messages.UpdateLimitRequest]("UPDATE_SOCKET"),
+	limits + "Prune":  onProcessor[*messages.PruneLimitsRequest](EditProcessorCode),
+
 	actors + "List":   class[*messages.ListActorsRequest](readSocket),
 	actors + "Get":    class[*messages.GetActorRequest](readSocket),
 	actors + "Set":    class[*messages.SetActorRequest](EditProcessorCode),
 	actors + "Delete": class[*messages.DeleteActorRequest](EditProcessorCode),
 
 	actors + "Find":         requires(findActors),
-	actors + "PruneIndexes": requires(pruneIndexes),
+	actors + "PruneIndexes": onProcessor[*messages.PruneIndexesRequest](EditProcessorCode),
 
 	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
 	actors + "Watch":   class[*messages.WatchActorRequest](readSocket),

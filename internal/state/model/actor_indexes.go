@@ -141,14 +141,24 @@ func (c *change) removeClass(o *messages.Object, class string) {
 // UnusedIndexes returns the indexes that neither a processor's current code declares, nor its pending
 // update, nor a version that has nodes or that a user has requested.
 func UnusedIndexes(view kv.View, o *messages.Object) []*messages.DeclaredIndex {
-	used := mergeIndexes(indexesOf(staged(view, o.Id)), indexesOf(stagedManifest(view, o).GetHeld().GetFunctions()))
+	var used []*messages.DeclaredIndex
+	for _, functions := range otherCode(view, o) {
+		used = mergeIndexes(used, indexesOf(functions))
+	}
+	return slices.DeleteFunc(Indexes(view, o.Id), func(d *messages.DeclaredIndex) bool { return !d.Undeclared || hasIndex(used, d) })
+}
+
+// otherCode returns the functions of a processor's pending update, and of each version that has nodes or
+// that a user has requested.
+func otherCode(view kv.View, o *messages.Object) [][]*messages.Function {
+	all := [][]*messages.Function{staged(view, o.Id), stagedManifest(view, o).GetHeld().GetFunctions()}
 	versions := readVersions(view, o)
 	for _, v := range versions.Versions {
 		if slices.Contains(versions.Live, v.Code.Commit) || v.Code.Commit == versions.Requested {
-			used = mergeIndexes(used, indexesOf(storedManifest(view, o.Id, v).Functions))
+			all = append(all, storedManifest(view, o.Id, v).Functions)
 		}
 	}
-	return slices.DeleteFunc(Indexes(view, o.Id), func(d *messages.DeclaredIndex) bool { return !d.Undeclared || hasIndex(used, d) })
+	return all
 }
 
 // pruneIndexes drops a processor's unused indexes.

@@ -171,6 +171,9 @@ func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest,
 
 func (c *change) followManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	const op = "deploy app"
+	if refusal := checkLimits(c, op, processor, m); refusal != nil {
+		return refusal
+	}
 	before, now := declaredSockets(c, processor.Id), withPrefix(processor, m.Sockets)
 	retire := retiredByRollback
 	if !how.keep {
@@ -274,6 +277,9 @@ func (c *change) followDeclaration(there *messages.Object, before, spec *message
 	var fields []string
 	for _, field := range settable(there.Kind) {
 		if field == runAheadField && !knowsRunAhead(c) || field == aloneField && !knowsNodeConcurrency(c) || field == callsPausedField {
+			continue
+		}
+		if field == sharedLimitField && !hasSharedLimits(c) {
 			continue
 		}
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {

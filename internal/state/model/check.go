@@ -24,7 +24,7 @@ func Check(view kv.View) error {
 		return nil
 	}
 	k := checker{view: view, partitions: partitions}
-	for _, check := range []func() error{k.objects, k.names, k.referrers, k.placed, k.stagings, k.histories, k.groups, k.removed, k.configurations, k.disappearances, k.levels, k.bindings, k.counts, k.expiries, k.storedRepositories, k.apps, k.reviews, k.rollouts, k.versions, k.expectations, k.workerNodes, k.buildProblems, k.indexes, k.actorIndexes, k.targets} {
+	for _, check := range []func() error{k.objects, k.names, k.referrers, k.placed, k.stagings, k.histories, k.groups, k.removed, k.configurations, k.disappearances, k.levels, k.bindings, k.counts, k.expiries, k.storedRepositories, k.apps, k.reviews, k.rollouts, k.versions, k.expectations, k.workerNodes, k.buildProblems, k.indexes, k.actorIndexes, k.sharedLimits, k.targets} {
 		if err := check(); err != nil {
 			return fmt.Errorf("corrupt data: the stored configuration of network %s is inconsistent: %w", id, err)
 		}

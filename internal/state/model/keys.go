@@ -33,6 +33,7 @@ import (
 //	m/canary/ id                   the route of the latest canary of a pending update
 //	m/settings/ id                 socket settings that wait for a pending update
 //	m/indexes/ id                  the indexes of a processor's actor classes, as a ConfigureIndexes
+//	m/limits/ id                   a processor's shared limits, as a ConfigureLimits
 //	m/versions/ id                 the versions that a processor's external nodes have brought
 //	m/manifests/ id / version      the manifest of such a version
 //	m/parts/ id / digest           settings or Celery schedules that an external node declares

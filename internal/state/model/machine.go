@@ -145,6 +145,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.rollback(m) }, true
 	case *messages.PruneIndexes:
 		return func() *messages.Error { return c.pruneIndexes(m) }, true
+	case *messages.PruneLimits:
+		return func() *messages.Error { return pruneLimits(c, m) }, true
 	case *messages.ExpectSocket:
 		return func() *messages.Error { return c.expectSocket(m) }, true
 	case *messages.AbandonSockets:

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,13 +49,16 @@ func (c *change) checkMailbox(op string, o *messages.Object) *messages.Error {
 	if s.RunAhead && !s.Kind.Method() && knowsRunAhead(c) {
 		return messages.Errorf(messages.Invalid, op, o.Name, "run_ahead applies only to the methods of an actor")
 	}
-	return s.CheckKeySettings(op, o.Name)
+	return cmp.Or(s.CheckKeySettings(op, o.Name), checkSocketLimit(c, op, o))
 }
 
 // checkMailboxUpdate validates the key settings that an update names.
 func (c *change) checkMailboxUpdate(op string, o *messages.Object, fields []string) *messages.Error {
 	if refusal := checkPauseUpdate(c, op, o.Name, fields); refusal != nil {
 		return refusal
+	}
+	if slices.Contains(fields, sharedLimitField) && !hasSharedLimits(c) {
+		return KnowsLimits(FeatureLevel(c), op, o.Name)
 	}
 	if refusal := checkRunAheadUpdate(c, op, o.Name, fields); refusal != nil {
 		return refusal
@@ -92,9 +96,12 @@ func (c *change) checkPer(op string, o *messages.Object) *messages.Error {
 		WithHint("its arguments are: %s", listed(names))
 }
 
-// configureMailbox adds a socket's kind, its key settings and alone to its partition configuration.
+// configureMailbox adds a socket's kind, its key settings, its shared limit and alone to its partition configuration.
 func configureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSocket) {
 	m.Alone = s.Alone && knowsNodeConcurrency(view)
+	if s.SharedLimit != "" && hasSharedLimits(view) {
+		m.SharedLimit = s.SharedLimit
+	}
 	if !UsesDurable(s) || FeatureLevel(view) < messages.LevelDurable {
 		return
 	}

@@ -35,7 +35,7 @@ func KnowsPoolLimits(view kv.View, op, subject string) *messages.Error {
 
 // harmlessSettings lists the socket fields that code in a restricted pool may declare. They affect only
 // how the socket's own calls run. All other fields, including new ones, are ignored.
-var harmlessSettings = strings.Fields("processor queue task function kind description wait ordered retries retrydelay no_retry timelimit " +
+var harmlessSettings = strings.Fields("shared_limit processor queue task function kind description wait ordered retries retrydelay no_retry timelimit " +
 	"ratelimit correlate overflow gate_timeout keep_age keep_calls keep_bytes dead_age dead_calls per key_concurrency key_rate max_waiting " +
 	"busy debounce max_wait cache expire run_ahead alone")
 
@@ -55,6 +55,9 @@ func (c *change) restrictManifest(processor *messages.Object, reported *messages
 		}
 		if s.Socket == nil {
 			s.Socket = &messages.Socket{}
+		}
+		if !hasSharedLimits(c) {
+			s.Socket.SharedLimit = ""
 		}
 		s.Socket.RunAhead = s.Socket.RunAhead && knowsRunAhead(c) // older replicas drop unknown fields
 		s.Socket.Alone = s.Socket.Alone && knowsNodeConcurrency(c)

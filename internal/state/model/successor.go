@@ -96,6 +96,7 @@ func (c *change) resendConfiguration() {
 	for _, o := range all(c, messages.Kind_KIND_PROCESSOR) {
 		c.configureProcessor(o)
 		c.resendIndexes(o)
+		sendLimits(c, o)
 	}
 	for _, o := range all(c, messages.Kind_KIND_SOCKET) {
 		if o.Status != Deleting {

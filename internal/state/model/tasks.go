@@ -37,7 +37,7 @@ func (c *change) checkFunctions(op string, processor *messages.Object, functions
 		return messages.Errorf(messages.Conflict, op, processor.Name, "%s", storedtext.ArgumentsInUse.At(FeatureLevel(c), listed(namesOf(plugs)))).
 			WithHint("delete these plugs first, or update their arguments")
 	}
-	return nil
+	return checkLimits(c, op, processor, &messages.Manifest{Functions: functions})
 }
 
 // functionsByName returns the position of the first function with each name.
@@ -85,6 +85,7 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 		c.setFunction(processor, f)
 	}
 	c.followIndexes(processor, functions)
+	followLimits(c, processor, functions)
 }
 
 // setFunction creates or updates the task of a function.

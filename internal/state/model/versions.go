@@ -193,6 +193,7 @@ func (c *change) storeManifest(s *versionSet, v *messages.StoredVersion, m *mess
 	v.Revision, v.Digest, v.Settings, v.Warning, v.Conflict = m.Revision, m.Digest, settings, "", ""
 	c.Set(manifestKey(s.processor.Id, v), encode(m))
 	c.addIndexes(s.processor, m.Functions)
+	addLimits(c, s.processor, m.Functions)
 }
 
 // OutdatedVersions returns the current and previous versions that do not support a feature level, each

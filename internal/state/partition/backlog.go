@@ -76,6 +76,7 @@ func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlo
 	all.countLeases(view, p)
 	if p.Leases() && !apply.LoadPartition(view).DiskHold { // more slots would not help during a hold
 		all.countQueued(view, p, now)
+		all.countLimited(view, p, now)
 	}
 	for _, route := range all.routing.GetQueues() {
 		b.Queues = append(b.Queues, all.queues[route].finish(view, p, now))
@@ -93,12 +94,17 @@ func (t *tallies) countQueued(view kv.View, p *processor.Processor, now int64) {
 		if k.CanStart() {
 			n, wait = n+admitted(k.Limit, startable(k)), firstWait(view, k, now)
 		}
-		for _, sum := range t.of(k) {
-			if sum.queued += n; k.Config.Alone {
-				sum.alone += n
-			}
-			sum.OldestRunnable, sum.work = max(sum.OldestRunnable, wait), sum.work+float64(n)*float64(runTime)
+		t.add(k, n, wait, runTime)
+	}
+}
+
+// add counts n runnable calls of a socket.
+func (t *tallies) add(k *socket.Socket, n uint64, wait, runTime int64) {
+	for _, sum := range t.of(k) {
+		if sum.queued += n; k.Config.Alone {
+			sum.alone += n
 		}
+		sum.OldestRunnable, sum.work = max(sum.OldestRunnable, wait), sum.work+float64(n)*float64(runTime)
 	}
 }
 

@@ -63,7 +63,7 @@ func (c *check) keys() {
 		if rec.Held != 0 || rec.Scope != 0 || rec.Late() || rec.Ticket != 0 {
 			bySocket[rec.Socket] = append(bySocket[rec.Socket], rec)
 		}
-		c.that(rec.Held == 0 || rec.State == messages.CallState_QUEUED && rec.RetryAt == 0 && rec.Expires == 0, "call %s is %s, which disagrees with its hold reason %s", rec.ID(), rec.State, rec.Held)
+		c.that(rec.Held == 0 || rec.State == messages.CallState_QUEUED && rec.RetryAt == 0 && (rec.Expires == 0 || rec.Held == messages.Hold_HOLD_LIMIT), "call %s is %s, which disagrees with its hold reason %s", rec.ID(), rec.State, rec.Held)
 		c.that(rec.Held != messages.Hold_HOLD_SUSPENDED || rec.Resumes(), "call %s is suspended but has not run a turn", rec.ID())
 		if rec.Held == messages.Hold_HOLD_DELAYED && rec.Paused && !rec.Kind.Durable() { // it has no timer; see calls.Steer
 			paused++
@@ -173,6 +173,7 @@ func (c *check) key(key *keyed.Key, waiting []keyed.Entry, permits []uint64) {
 	c.that(slices.Equal(got, waiting) && key.Waiting == uint64(len(got)), "key %v queues %v and counts %d, want %v", key.ID, got, key.Waiting, waiting)
 	c.that(key.Permits == uint64(len(permits)), "key %v has a wrong count of concurrency permits: recorded %d, found %v", key.ID, key.Permits, permits)
 	c.that(!slices.ContainsFunc(key.Holders, func(seq uint64) bool { return !slices.Contains(permits, seq) }), "key %v has a wrong list of calls in progress: recorded %v, found %v", key.ID, key.Holders, permits)
+	c.that(key.Limited.Calls == 0 || key.Limited.Calls == key.Waiting && key.Ticket == 0, "key %v has %d waiting calls, ticket %d and the offer %+v", key.ID, key.Waiting, key.Ticket, key.Limited)
 	c.chain(key)
 	c.that(!key.Idle(), "idle key %v has a record", key.ID)
 	c.that(key.Pending == 0 || slices.ContainsFunc(waiting, func(e keyed.Entry) bool { return e.Seq == key.Pending }), "the pending call %d of key %v is not among its waiting calls", key.Pending, key.ID)
@@ -183,7 +184,7 @@ func (c *check) key(key *keyed.Key, waiting []keyed.Entry, permits []uint64) {
 	}
 	reason, _ := key.Blocked(rules)
 	offers := reason == "" && key.Waiting > 0
-	c.that(offers == (key.Ticket != 0) || c.continues(timer.Rekey, uint64(key.Scope)), "key %v has %d waiting calls, ticket %d and is blocked by %q", key.ID, key.Waiting, key.Ticket, reason)
+	c.that(offers == (key.Ticket != 0 || key.Limited.Calls != 0) || c.continues(timer.Rekey, uint64(key.Scope)), "key %v has %d waiting calls, ticket %d and is blocked by %q", key.ID, key.Waiting, key.Ticket, reason)
 }
 
 // chain checks that an actor has several calls in progress only if they run ahead, on one slot.

@@ -91,7 +91,7 @@ func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages
 	if !fresh && !unheard && c.Kind != k.Config.Kind {
 		calls.KindChanging(ctx, k)
 	}
-	rules := k.Config.Keys
+	before, rules := k.Config, k.Config.Keys
 	k.Config = c
 	calls.BindClass(ctx, k)
 	schedules.Change(ctx, k, old)
@@ -106,6 +106,7 @@ func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages
 	if !proto.Equal(rules, c.Keys) {
 		calls.RulesChanged(ctx, k.Number, rules)
 	}
+	calls.LimitChanged(ctx, k, before)
 	if c.GateTimeout != timeout {
 		gates.ChangeTimeout(ctx, k, 0, apply.MaxWork)
 	}

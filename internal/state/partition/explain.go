@@ -60,7 +60,11 @@ func Explain(view kv.View, id messages.CallID, now int64) (*messages.Explanation
 		why = ended(rec.Call)
 		why.Sinks = sinks.Without(view, rec)
 	}
-	if why.Cause == Turn && rec.Keyed() {
+	if why.Cause == SharedLimit {
+		w.explainHolders(rec, why)
+	} else if why.Cause == Turn && rec.Held == messages.Hold_HOLD_LIMIT {
+		why.Text = fmt.Sprintf("shared limit %s has a free place, but all slots are busy", rec.SharedLimit)
+	} else if why.Cause == Turn && rec.Keyed() {
 		w.countAheadInKey(rec, why)
 	} else if why.Cause == Turn && !rec.Resumes() {
 		w.countAhead(rec, why)

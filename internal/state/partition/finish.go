@@ -33,6 +33,8 @@ func finish(ctx *apply.Context) {
 	ctx.Sockets.Keep()
 	ctx.Processors.Keep()
 	ctx.Slots.Keep()
+	ctx.Limits.Keep()
+	ctx.LimitKeys.Keep()
 	ctx.Changed = true
 }
 

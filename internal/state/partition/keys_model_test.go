@@ -31,6 +31,7 @@ type keyWalk struct {
 	states   map[string]string // by actor
 	items    map[messages.CallID]uint64
 	expiring bool
+	limited  bool // the walk uses shared limits
 	log      []walked
 }
 
@@ -84,6 +85,9 @@ func (w *keyWalk) chance(percent int) bool { return w.rng.IntN(100) < percent }
 // first if the command was accepted.
 func (w *keyWalk) apply(m proto.Message, before ...func(*messages.Reply)) {
 	w.T.Helper()
+	if w.limited {
+		w.addLimits(m)
+	}
 	r := w.Try(m)
 	c, _ := messages.NewCommand(m)
 	over := kv.NewOverlay(w.replica)
@@ -236,6 +240,9 @@ func (w *keyWalk) complete(i int, outcome messages.Outcome, changes *messages.Ch
 
 func (w *keyWalk) appendItems() {
 	s := oneOf(w, w.leases...)
+	if s.Kind.IsStep() { // its items belong to its parent
+		return
+	}
 	c := &messages.AppendItems{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Number: w.appends[s] + 1,
 		Items: [][]byte{[]byte(w.value()), []byte(w.value())}, Checkpoint: []byte(oneOf(w, "", "1"))}
 	w.apply(c, func(r *messages.Reply) {
@@ -325,7 +332,7 @@ func (w *keyWalk) drain() {
 	w.T.Fatalf("calls never end: %v", partition.ListCalls(w.State, &messages.ListCallsRequest{Unfinished: true, Rows: 3}, nil, 0, w.Now))
 }
 
-func walkKeysAndActors(t *testing.T, seed uint64) {
+func walkKeysAndActors(t *testing.T, seed uint64, limited bool) {
 	defer func() {
 		if t.Failed() {
 			t.Logf("seed %d", seed)
@@ -334,7 +341,7 @@ func walkKeysAndActors(t *testing.T, seed uint64) {
 	w := &keyWalk{World: &World{T: t, State: kv.NewMap(), Now: AMomentAgo}, rng: rand.New(rand.NewPCG(seed, 36)), replica: kv.NewMap(), boot: 1,
 		warm:    &partition.Machine{Group: Partition, Supports: messages.FeatureLevel},
 		appends: map[*messages.Start]uint64{}, ended: map[messages.CallID]bool{}, states: map[string]string{}, items: map[messages.CallID]uint64{}}
-	w.expiring = w.chance(30)
+	w.expiring, w.limited = w.chance(30), limited
 	w.apply(&messages.SetFeatureLevel{Level: messages.LevelDurable})
 	w.apply(&messages.ConfigureProcessor{Processor: "P", Name: "proc", Commit: "c1", Status: "running", Retrydelay: 500})
 	for i := range oneOf(w, 0, 10) { // with many sockets loaded, the machine looks them up differently
@@ -344,8 +351,16 @@ func walkKeysAndActors(t *testing.T, seed uint64) {
 		w.configure(id)
 	}
 	w.grant("s", 2)
+	if limited {
+		w.declareLimits(walkLimits)
+	}
 	for range 150 {
-		w.step()
+		if w.step(); limited && w.chance(6) {
+			w.changeLimits()
+		}
+	}
+	if limited {
+		w.resetLimits()
 	}
 	w.apply(&messages.RemoveClass{Processor: "P", Class: "Cart"}, func(*messages.Reply) { w.expiring = true }) // also stops the reminders
 	w.drain()
@@ -354,7 +369,7 @@ func walkKeysAndActors(t *testing.T, seed uint64) {
 		w.Later(3600 * Second)
 		w.apply(&messages.Tick{})
 	}
-	if n := w.Kept("K/") + w.Kept("A/") + w.Kept("T/"); n != 0 {
+	if n := w.Kept("K/") + w.Kept("A/") + w.Kept("T/") + w.Kept("U/k/"); n != 0 {
 		t.Fatalf("%d store keys of idle mailboxes and actors remain", n)
 	}
 	Same(t, w.State, w.replica)
@@ -362,5 +377,5 @@ func walkKeysAndActors(t *testing.T, seed uint64) {
 }
 
 func TestRandomKeysAndActors(t *testing.T) {
-	lives(t, 200, func(t *testing.T, _ int, seed uint64) { walkKeysAndActors(t, seed) })
+	lives(t, 200, func(t *testing.T, _ int, seed uint64) { walkKeysAndActors(t, seed, false) })
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/requests"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
@@ -124,7 +125,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, erasure.Commands, letters.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
+		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
 		all[c.Type] = c
 	}
 	return all

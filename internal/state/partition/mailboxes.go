@@ -75,7 +75,9 @@ func describeKey(view kv.View, key *keyed.Key, rules *messages.KeyRules) *messag
 		next := call.At(view, call.Place{Seq: key.Next.Seq})
 		m.Next, m.Since = next.ID().String(), next.Received
 		m.Cause, m.Until = key.Blocked(rules)
-		m.Cause = cmp.Or(m.Cause, Turn)
+		if m.Cause = cmp.Or(m.Cause, Turn); key.Limited.Calls != 0 {
+			m.Cause = SharedLimit
+		}
 	}
 	return m
 }

@@ -166,6 +166,9 @@ func oldestWait(view kv.View, k *socket.Socket, now int64) (wait int64) {
 	if k.Ready.Calls > 0 {
 		examine(call.Place{Seq: k.Ready.First(view, ready.Keyed(k.Number))})
 	}
+	for _, place := range nextInLimit(view, k) {
+		examine(place)
+	}
 	if k.Woken.Calls > 0 {
 		examine(call.Place{Seq: k.Woken.First(view, ready.Woken(k.Number))})
 	}

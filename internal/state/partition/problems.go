@@ -81,7 +81,7 @@ func behind(view kv.View, k *socket.Socket, rec *call.Record) *call.Record {
 		}
 	}
 	if rec.Permit {
-		if key := keyed.Load(view, keyed.Of(rec.Call)); key.Waiting > 0 && key.Ticket == 0 {
+		if key := keyed.Load(view, keyed.Of(rec.Call)); key.Waiting > 0 && key.Ticket == 0 && key.Limited.Calls == 0 {
 			return call.At(view, call.Place{Seq: key.Next.Seq})
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -71,6 +72,7 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 		}
 		p.Config, p.Leaving = nil, false
 		calls.RemoveClasses(ctx, p.ID)
+		limits.RemoveAll(ctx, p.ID)
 		storedcode.DeleteAll(ctx, p.ID)
 		calls.SetProcessorRate(ctx, p, "")
 	}

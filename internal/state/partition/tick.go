@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
@@ -112,6 +113,12 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		calls.KeyDue(ctx, t)
 	case timer.Rekey:
 		return calls.Rekey(ctx, t, budget)
+	case timer.Limit:
+		limits.Due(ctx, t)
+	case timer.LimitKeys:
+		return limits.SweepKeys(ctx, t, budget)
+	case timer.LimitCalls:
+		return calls.RequeueLimited(ctx, t, budget)
 	case timer.Followers:
 		return calls.EndFollowers(ctx, t, budget)
 	case timer.ForceSteps:

@@ -28,12 +28,13 @@ type waits struct {
 	now        int64
 	sockets    map[string]*socket.Socket
 	processors map[string]*processor.Processor
-	idle       map[idleKey]string // why no slot runs a processor
-	diskHold   *bool              // nil until it is read
+	idle       map[idleKey]string        // why no slot runs a processor
+	diskHold   *bool                     // nil until it is read
+	limited    map[string][]*call.Record // see limitedAttempts
 }
 
 func newWaits(view kv.View, now int64) *waits {
-	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[idleKey]string{}, nil}
+	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[idleKey]string{}, nil, nil}
 }
 
 // explain says in the call what it waits for; nothing, once it has ended.
@@ -67,7 +68,7 @@ func (w *waits) why(rec *call.Record) *messages.Explanation {
 		if rec.Answered() {
 			return w.answered(rec)
 		}
-		if rec.Held != messages.Hold_HOLD_NONE && rec.Held != messages.Hold_HOLD_VERSION {
+		if rec.Held != messages.Hold_HOLD_NONE && rec.Held != messages.Hold_HOLD_VERSION && rec.Held != messages.Hold_HOLD_LIMIT {
 			return w.held(rec)
 		}
 		if k := w.socket(rec.Socket); k != nil {
@@ -148,6 +149,9 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	if plug := k.HeldBack(); plug != nil && !rec.Resumes() && !apply.IsExempt(w.view, k, messages.CallIDFrom(rec.Tracking)) {
 		why.Plug, why.Target = plug.Name, plug.TargetName
 		return because(why, Blocked, "backpressure: socket %s, the target of plug %s, is full", plug.TargetName, plug.Name)
+	}
+	if w.limitBlocks(rec, why) {
+		return why
 	}
 	route := queueroute.Of(p.Config.Routing, k.Config.Name, k.Config.Function)
 	switch version := cmp.Or(rec.NeededVersion, calls.VersionOf(w.view, p, k, rec)); {

@@ -34,14 +34,14 @@ Then run: go test ./internal/state/storedtext -update`
 
 // readOnly matches the files that never write state: tests, invariant checkers and explanations.
 var readOnly = regexp.MustCompile(`_test\.go$|/partitiontest/|/model/demand/|/check(_\w+)?\.go$|` +
-	`/partition/(backlog|explain|journals|waiting|gates/view|gates/deadlock)\.go$`)
+	`/partition/(backlog|backlog_limits|explain|explain_limits|shared_limits|journals|waiting|gates/view|gates/deadlock)\.go$`)
 
 // notStored lists the functions that build rejections and fatal errors.
 var notStored = []string{"Errorf", "WithHint", "Fail", "panic", "invalid", "refused"}
 
 // storesRejections matches the files that can reject an app's manifest or a module's functions. The
 // reason is then stored in a status message.
-var storesRejections = regexp.MustCompile(`/model/(app|amount|create|delete|mailbox|names|queue|schedule|socket|tasks|update)\.go$`)
+var storesRejections = regexp.MustCompile(`/model/(app|amount|create|delete|mailbox|names|queue|schedule|shared_limits|socket|tasks|update)\.go$`)
 
 // storedChecks lists the functions in other files whose rejections a caller can store.
 var storedChecks = []string{"CheckPresent", "lacking", "CheckSize", "neverFits", "mailboxFull", "StartChild", "unpacked", "CheckWebhook", "CheckKeySettings", "checkRestrictedName"}

@@ -121,6 +121,8 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 	section("Part of call", call.Joined)
 	section("Policy", view.CallPolicyText(call.Policy))
 	section("Mailbox key", call.MailboxKey)
+	section("Shared limit", call.SharedLimit)
+	section("Limit key", call.LimitKey)
 	section("Follows call", call.Leader)
 	if parts.Log {
 		section("Commit", call.Commit)

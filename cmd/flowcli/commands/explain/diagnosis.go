@@ -165,6 +165,8 @@ func (s *diagnosis) diagnoseWaiting() {
 		suggest("flowcli update processor " + name + " --ratelimit 0")
 	case why.Cause == "rate_limited":
 		suggest("flowcli update socket " + why.Socket + " --ratelimit 0")
+	case why.SharedLimit != "":
+		suggest("flowcli ls limits " + name + " " + why.SharedLimit)
 	case why.Cause == "blocked" && s.target != "":
 		suggest("flowcli explain processor " + s.target)
 	case why.Cause == "ordered" && why.Behind != "":

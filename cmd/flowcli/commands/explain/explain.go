@@ -34,7 +34,8 @@ The output names one of these causes:
 awaiting, blocked, build_failed, building, deadlock, debounce, delayed, disk_full,
 ended, expected, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, no_cpu,
 no_leader, no_resource, no_slot, no_worker, ordered, paused, processor_deleted, quota,
-rate_limited, retry, running, socket_paused, stalled, starting, stopped, suspended or turn.`,
+rate_limited, retry, running, shared_limit,
+socket_paused, stalled, starting, stopped, suspended or turn.`,
 		Example: `flowcli explain call 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	}
@@ -89,6 +90,11 @@ func explanationText(say view.Wording, why *messages.Explanation) string {
 	add("since", view.Clock(why.Since))
 	add("until", view.Clock(why.Until))
 	add("behind", why.Behind)
+	add("limit", why.SharedLimit)
+	add("key", why.LimitKey)
+	for _, id := range why.Holders {
+		add("holder", id)
+	}
 	if why.Plug != "" {
 		add(say("plug", "edge"), why.Plug+" to "+why.Target)
 	}

@@ -9,12 +9,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
-	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -114,14 +111,7 @@ flowcli update mailbox shop.Cart.add ada --pause
 flowcli update mailbox shop.export acme --reset`,
 		ValidArgsFunction: c.CompleteNames(messages.Kind_KIND_SOCKET),
 	}
-	flags, concurrency := cmd.Flags(), &flagvalue.Uint{}
-	flags.Var(concurrency, "concurrency", "maximum number of calls in progress for this mailbox; 0 means no limit")
-	rate := flags.String("rate", "", "maximum call rate for this mailbox, such as 10/s; 0 means no limit")
-	pause := flags.Bool("pause", false, "do not start any more of this mailbox's calls; new calls are still accepted and queued")
-	resume := flags.Bool("resume", false, "let this mailbox's calls start again, after --pause")
-	reset := flags.Bool("reset", false, "reset this mailbox's limits to those set on the socket, and resume the mailbox if it is paused")
-	argv.Guess(cmd, "did you mean --concurrency?", "--key-concurrency")
-	argv.Guess(cmd, "did you mean --rate?", "--key-rate", "--ratelimit", "--rate-limit")
+	flags := addOverrideFlags(cmd, "mailbox", "reset this mailbox's limits to those set on the socket, and resume the mailbox if it is paused")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) > 2:
@@ -129,21 +119,12 @@ flowcli update mailbox shop.export acme --reset`,
 		case len(args) < 2:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a socket and a key are required; for example, pass `shop.total acme` if the calls of shop.total are grouped by customer").
 				WithHint("to change the limits of all keys, use: flowcli update socket")
-		case *pause && *resume:
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--pause and --resume cannot be used together")
-		case !*pause && !*resume && !*reset && !concurrency.Given && !flags.Changed("rate"):
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "nothing to change").WithHint("pass --concurrency, --rate, --pause, --resume or --reset")
 		}
-		request := &messages.UpdateMailboxRequest{Socket: command.ObjectName(args[0]), Key: args[1], Clear: *reset}
-		if concurrency.Given {
-			request.Concurrency = proto.Int32(int32(concurrency.Number))
+		o, err := flags.read(cmd)
+		if err != nil {
+			return err
 		}
-		if flags.Changed("rate") {
-			request.Rate = rate
-		}
-		if *pause || *resume {
-			request.Paused = pause
-		}
+		request := &messages.UpdateMailboxRequest{Socket: command.ObjectName(args[0]), Key: args[1], Clear: flags.reset, Concurrency: o.concurrency, Rate: o.rate, Paused: o.paused}
 		net, err := c.Connect()
 		if err != nil {
 			return err
@@ -152,7 +133,7 @@ flowcli update mailbox shop.export acme --reset`,
 		if err != nil {
 			return err
 		}
-		if !*resume && !*reset && m.Key != "" {
+		if !flags.resume && !flags.reset && m.Key != "" {
 			defer noteUnkeyed(cmd.Context(), c, net, request.Socket)
 		}
 		if c.Structured() {
@@ -177,6 +158,7 @@ func keyPolicy(s *messages.Socket) (lines []string) {
 	}
 	add(s.Kind != messages.FunctionKind_FUNCTION_PLAIN, "Kind: %s", strings.ReplaceAll(s.Kind.Word(), "_", " "))
 	add(s.CallsPaused, "Paused: calls wait until you run flowcli socket resume")
+	add(s.SharedLimit != "", "Shared limit: %s", s.SharedLimit)
 	add(s.Per != "", "Mailbox key: %s", s.Per)
 	add(s.KeyConcurrency > 0, "Concurrency per key: %d", s.KeyConcurrency)
 	add(s.KeyRate != "", "Rate limit per key: %s", s.KeyRate)

@@ -38,7 +38,7 @@ type unkeyed struct{ count int64 }
 func (u *unkeyed) add(page []*messages.CallInfo) error {
 	for _, call := range page {
 		switch {
-		case call.Held != "": // a delayed call gets its key when it is due
+		case call.Held != "" && call.Held != messages.Hold_HOLD_LIMIT.Word(): // a delayed call gets its key when it is due
 		case call.MailboxKey != "" || u.count == maxUnkeyed:
 			return errCounted
 		default:

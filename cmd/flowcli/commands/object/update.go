@@ -39,7 +39,7 @@ automatically. If an object cannot be updated, flowcli prints what to do instead
 		}
 		update.AddCommand(newUpdateObject(c, t))
 	}
-	update.AddCommand(newUpdateMailbox(c))
+	update.AddCommand(newUpdateMailbox(c), newUpdateLimit(c))
 	return update
 }
 

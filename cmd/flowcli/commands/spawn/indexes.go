@@ -11,27 +11,37 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// finish drops the unused indexes if --prune asks for that, and prints the deployment's result.
+// finish drops the unused indexes and shared limits if --prune asks for that, and prints the
+// deployment's result.
 func (s *spawning) finish(ctx context.Context) error {
 	if s.prune {
-		if err := s.pruneIndexes(ctx); err != nil {
+		if err := s.pruneDeclarations(ctx); err != nil {
 			return err
 		}
 	}
 	return s.print()
 }
 
-func (s *spawning) pruneIndexes(ctx context.Context) error {
-	pruned, err := client.Ask(ctx, s.net, messagesconnect.ActorsClient.PruneIndexes, &messages.PruneIndexesRequest{Processor: s.processor.Name})
+func (s *spawning) pruneDeclarations(ctx context.Context) error {
+	indexes, err := client.Ask(ctx, s.net, messagesconnect.ActorsClient.PruneIndexes, &messages.PruneIndexesRequest{Processor: s.processor.Name})
+	s.noteDropped("index", indexes.GetDropped())
+	if err == nil {
+		var limits *messages.PruneLimitsResponse
+		limits, err = client.Ask(ctx, s.net, messagesconnect.LimitsClient.Prune, &messages.PruneLimitsRequest{Processor: s.processor.Name})
+		s.noteDropped("limit", limits.GetLimits())
+	}
 	switch {
 	case errors.Is(err, messages.Invalid), connect.CodeOf(err) == connect.CodeUnimplemented: // an older node lacks the method
 	case errors.Is(err, messages.Denied): // deleting sockets needs other permissions
-		s.c.Notef("any unused indexes were kept: %v", err)
-	case err != nil:
+		s.c.Notef("any unused indexes were kept, as were shared limits: %v", err)
+	default:
 		return err
 	}
-	for _, index := range pruned.GetDropped() {
-		s.c.Notef("index %s: dropped because the code no longer declares it", index)
-	}
 	return nil
+}
+
+func (s *spawning) noteDropped(noun string, names []string) {
+	for _, name := range names {
+		s.c.Notef("%s %s: dropped because the code no longer declares it", noun, name)
+	}
 }

@@ -43,6 +43,9 @@ func Info(c *messages.Call) *messages.CallInfo {
 	if c.State != messages.CallState_RUNNING || c.Kind.Durable() { // otherwise the report is an earlier attempt's
 		info.Progress = c.Progress
 	}
+	if c.HasLimitPlace() || c.Held == messages.Hold_HOLD_LIMIT || c.Cause == "shared_limit" {
+		info.SharedLimit, info.LimitKey = c.SharedLimit, c.LimitKey
+	}
 	info.Tick, info.CatchUp = c.Tick, c.CatchUp
 	if bytes.Equal(c.Tracking, c.Id) { // as of most
 		info.Tracking = info.Id

@@ -91,6 +91,8 @@ func (ctx *Context) Begin() {
 	ctx.Sockets.begin()
 	ctx.Processors.begin()
 	ctx.Slots.begin()
+	ctx.Limits.begin()
+	ctx.LimitKeys.begin()
 	ctx.Ready, ctx.Leased, ctx.Same, ctx.Effects, ctx.Ends = ctx.Ready[:0], 0, false, nil, ctx.Ends[:0]
 	ctx.Workflows, ctx.reviews, ctx.later, ctx.Stopped, ctx.Copied = nil, nil, nil, 0, 0
 	ctx.Wall = 0
@@ -111,6 +113,8 @@ func (ctx *Context) Save() {
 	ctx.Sockets.rest()
 	ctx.Processors.rest()
 	ctx.Slots.rest()
+	ctx.Limits.rest()
+	ctx.LimitKeys.rest()
 	ctx.Recent.Entities, ctx.Recent.row = ctx.Entities, ctx.Coalesced.Row
 }
 
@@ -123,6 +127,7 @@ func (ctx *Context) write() {
 	})
 	ctx.Processors.Write(func(p *processor.Processor) { p.SaveState(ctx.Tx) })
 	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) })
+	ctx.writeLimits()
 	ctx.Partition.save(ctx.Tx)
 }
 

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -36,11 +37,13 @@ func (ctx *Context) NewSocket(id string) *socket.Socket {
 	return k
 }
 
-// Entities are the sockets, processors and slots that are loaded.
+// Entities are the sockets, processors, slots and shared limits that are loaded.
 type Entities struct {
 	Sockets    entityCache[string, *socket.Socket]
 	Processors entityCache[string, *processor.Processor]
 	Slots      entityCache[slot.Name, *slot.Slot]
+	Limits     entityCache[limit.ID, *limit.Limit]
+	LimitKeys  entityCache[limit.KeyID, *limit.Key]
 }
 
 // Socket returns a socket by its id.
@@ -109,7 +112,7 @@ func (ctx *Context) RemoveSlot(l *slot.Slot) {
 	ctx.Slots.Drop(l.Name)
 }
 
-// NewNumber returns an unused number for a socket or an actor class.
+// NewNumber returns an unused number for a socket, an actor class or a shared limit.
 func (ctx *Context) NewNumber() uint32 {
 	ctx.Partition.sockets++
 	return ctx.Partition.sockets

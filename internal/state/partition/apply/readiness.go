@@ -37,7 +37,7 @@ func (ctx *Context) Settle(k *socket.Socket) {
 	} else {
 		p.Turns.Leave(k.Number)
 	}
-	if p.Routes() { // the socket's calls may be in the queue of a version
+	if p.Routes() || len(p.Limits.Ready) > 0 { // the socket's calls may be in the queue of a version or limit
 		ctx.MarkReady(p)
 	}
 	ctx.signalFull(k)

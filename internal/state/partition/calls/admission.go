@@ -105,6 +105,7 @@ func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*mes
 // classify fixes how a new call runs.
 func classify(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	rec.Kind = k.Config.Kind
+	rec.SharedLimit = LimitName(k, rec)
 	if rec.Journaled() {
 		ctx.Journals.Accepted(ctx, k, rec)
 	}

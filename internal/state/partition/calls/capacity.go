@@ -60,7 +60,7 @@ func takesAtOnce(ctx *apply.Context, k *socket.Socket, p *processor.Processor) b
 	if p.Routes() && (len(p.VersionQueues) > 0 || p.Config.GetCanary() != nil || p.Lacks(k.Config.Function) || p.Route(k.Config) != nil) {
 		return false
 	}
-	return k.Admits() && p.Leases() && !p.Turns.Any() && p.Credits.Free(k.Config.Alone) && !ctx.Partition.DiskHold
+	return k.Admits() && !k.HasSharedLimit() && p.Leases() && !p.Turns.Any() && p.Credits.Free(k.Config.Alone) && !ctx.Partition.DiskHold
 }
 
 const severalBatches = "split it into smaller batches, each with its own key"

@@ -19,13 +19,20 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 	if ctx.Partition.DiskHold {
 		return
 	}
+	r := router{ctx: ctx, p: p}
 	if p.Routes() {
-		(&router{ctx: ctx, p: p}).dispatch()
+		r.dispatch()
 		return
 	}
 	for p.Leases() {
+		if p.Limits.Due() && r.serveLimit() {
+			continue
+		}
 		number, ok := p.NextTurn()
 		if !ok {
+			if !p.Limits.Due() && r.serveLimit() {
+				continue
+			}
 			return
 		}
 		ctx.FlushCoalesced()
@@ -33,6 +40,7 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
 			return
 		}
+		p.Limits.SocketServed()
 		k := ctx.SocketByNumber(number)
 		if k.Woken.Calls > 0 && (k.Streak < maxStreak || !k.CanStart()) {
 			leaseWoken(ctx, p, k)
@@ -82,6 +90,9 @@ func leaseNext(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 
 // leaseTaken leases a call that was removed from the mailbox on its socket's turn.
 func leaseTaken(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
+	if divertTaken(ctx, k, rec) {
+		return
+	}
 	p.Turns.Charge(rec.Size)
 	if k.Class != 0 && rec.Scope == 0 { // it arrived before the socket was known to be a method
 		ctx.Leased++

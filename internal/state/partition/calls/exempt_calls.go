@@ -21,6 +21,7 @@ func leaseExempt(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 	e, seq, found := findInMailbox(ctx.Tx, k, run, cursor)
 	if !found {
 		ctx.Leased++ // the search counts toward the command's work
+		exemptInLimit(ctx, k, run)
 		ctx.ClearPending(k, run)
 		ctx.Settle(k)
 		return
@@ -38,9 +39,14 @@ func leaseExempt(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 	leaseTaken(ctx, p, k, rec, args)
 }
 
-// findInMailbox returns a call of a run in a socket's mailbox, and the entry that holds it. It intersects
-// the run's index with the socket's from seq on, and then tries the run's root, which is in no run index.
+// findInMailbox returns a call of a run in a socket's mailbox, and the entry that holds it.
 func findInMailbox(view kv.View, k *socket.Socket, run messages.CallID, seq uint64) (mailbox.Entry, uint64, bool) {
+	return findInRun(view, k, run, seq, func(rec *call.Record) (mailbox.Entry, bool) { return entryFor(view, k, rec) })
+}
+
+// findInRun returns the first call of a run that matches. It intersects the run's index with the socket's
+// queued calls from seq on, and then tries the run's root, which is in no run index.
+func findInRun(view kv.View, k *socket.Socket, run messages.CallID, seq uint64, match func(*call.Record) (mailbox.Entry, bool)) (mailbox.Entry, uint64, bool) {
 	for {
 		ofRun, inRun := nextRange(view, stateindex.Run(run), seq)
 		if !inRun {
@@ -55,14 +61,14 @@ func findInMailbox(view kv.View, k *socket.Socket, run messages.CallID, seq uint
 			seq = waiting.First
 			continue
 		}
-		if e, ok := entryFor(view, k, call.At(view, call.Place{Seq: seq, Block: waiting.Block})); ok {
+		if e, ok := match(call.At(view, call.Place{Seq: seq, Block: waiting.Block})); ok {
 			return e, seq, true
 		}
 		seq++ // this call waits for a retry or for a workflow
 	}
 	if place, ok := call.Find(view, run); ok {
 		if root := call.At(view, place); messages.CallIDFrom(root.Tracking) == run {
-			e, ok := entryFor(view, k, root)
+			e, ok := match(root)
 			return e, place.Seq, ok
 		}
 	}

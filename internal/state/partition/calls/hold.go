@@ -38,6 +38,9 @@ func unhold(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		rec.Group = 0
 	case messages.Hold_HOLD_VERSION:
 		leaveVersionQueue(ctx, k, rec)
+	case messages.Hold_HOLD_LIMIT:
+		unexpire(ctx, rec)
+		leaveLimit(ctx, k, rec)
 	}
 	rec.Held = messages.Hold_HOLD_NONE
 }

@@ -20,16 +20,16 @@ import (
 
 // lease gives a call, which is not in the mailbox any more, to the processor's
 // least loaded slot: its next attempt begins. The caller writes its record.
-func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
+func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) *messages.Start {
 	if rec.TurnOffered && !plant.On(plant.ReservedNumberReused) {
 		rec.Attempt++ // a worker may have run a turn with the reserved number
 	}
 	rec.TurnOffered = false
-	leaseTo(ctx, p, k, rec, args, nil)
+	return leaseTo(ctx, p, k, rec, args, nil)
 }
 
 // leaseTo leases a call to the slot that has claimed it. If claimant is nil, it chooses a slot.
-func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments, claimant *slot.Slot) {
+func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments, claimant *slot.Slot) *messages.Start {
 	unexpire(ctx, rec)
 	resumes, former := rec.Resumes(), codeOf(ctx.Tx, p, k, rec)
 	version, pinned := VersionOf(ctx.Tx, p, k, rec), cmp.Or(rec.Step.GetCommit(), former.GetCommit())
@@ -118,6 +118,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 		countStart(ctx, k, rec)
 	}
 	ctx.Effects = append(ctx.Effects, start)
+	return start
 }
 
 // stateOf returns the state of the actor that a call is a method of.
@@ -209,6 +210,7 @@ func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.
 		addMaps(view, apply.LoadPartition(view).Level, start, rec)
 	}
 	addSpacings(view, start, p, k, rec)
+	addStoredLimitSpacings(view, start, rec)
 	start.HomeWait = homeWait(view, rec)
 	return start
 }
@@ -270,7 +272,7 @@ func unexpire(ctx *apply.Context, rec *call.Record) {
 // ExpiresAlone says whether a call that waits has a timer of its own for its expiry: one of
 // a block does when it was taken out of it, and came back.
 func ExpiresAlone(rec *call.Record) bool {
-	return rec.Expires != 0 && (rec.Block == 0 || rec.Attempt > 0 || rec.Scope != 0 || rec.Late())
+	return rec.Expires != 0 && (rec.Block == 0 || rec.Attempt > 0 || rec.Scope != 0 || rec.SharedLimit != "" || rec.Late())
 }
 
 func expireTimer(rec *call.Record) timer.Timer {

@@ -41,7 +41,7 @@ func assignKey(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *mes
 	if rec.Keyed() && len(rec.Step.GetHolds()) > 0 && slices.Contains(rec.Step.Holds, heldKey(ctx, rec)) {
 		return deadlock(k.Config.Name, rec.MailboxKey)
 	}
-	return nil
+	return limitDeadlock(ctx, k, rec)
 }
 
 // HeldKeys returns the keys that a call or workflow cannot get while this call waits for it.

@@ -29,7 +29,7 @@ func rulesOf(ctx *apply.Context, id keyed.ID) *messages.KeyRules {
 func settleKey(ctx *apply.Context, key *keyed.Key) {
 	if reason, _ := key.Blocked(rulesOf(ctx, key.ID)); reason != "" {
 		withdrawOffer(ctx, key)
-	} else if key.Waiting > 0 && key.Ticket == 0 {
+	} else if key.Waiting > 0 && key.Ticket == 0 && !offerToLimit(ctx, key) {
 		k := ctx.SocketByNumber(key.Next.Socket)
 		key.Ticket = offer(ctx, k, key.Next.Priority, key.Next.Seq)
 		ctx.Settle(k)
@@ -61,6 +61,9 @@ func offer(ctx *apply.Context, k *socket.Socket, priority int32, seq uint64) uin
 }
 
 func withdrawOffer(ctx *apply.Context, key *keyed.Key) {
+	if key.Limited.Calls != 0 {
+		withdrawLimitOffer(ctx, key)
+	}
 	if key.Ticket != 0 {
 		k := ctx.SocketByNumber(key.Next.Socket)
 		k.Ready.Remove(ctx.Tx, ready.Keyed(k.Number), ready.Position{Priority: key.Next.Priority, Ticket: key.Ticket})
@@ -107,6 +110,9 @@ func waitForPermit(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		withdrawOffer(ctx, key)
 	}
 	key.Push(ctx.Tx, e)
+	if key.Next == e && k.HasSharedLimit() {
+		ctx.Recent.Calls.Put(ctx.Tx, rec) // the offer may need its tags
+	}
 	settleKey(ctx, key)
 }
 

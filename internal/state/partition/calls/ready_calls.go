@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
 )
 
 // maxStreak is how many woken calls go before a new call gets a lease. Finishing started work first
@@ -19,6 +20,8 @@ const maxStreak = 15
 // unqueue removes a call that has a record from the queue that it waits in.
 func unqueue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	switch {
+	case rec.Held == messages.Hold_HOLD_LIMIT:
+		leaveLimit(ctx, k, rec)
 	case rec.Resumes():
 		k.Woken.Remove(ctx.Tx, ready.Woken(k.Number), ready.Position{Ticket: rec.Ticket})
 	case rec.Permit:
@@ -47,6 +50,11 @@ func leaseWoken(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 // leaseKeyed leases the first call of a socket's ready queue.
 func leaseKeyed(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 	rec := Load(ctx, k.Ready.First(ctx.Tx, ready.Keyed(k.Number)))
+	if limitOf(ctx, k, rec) != nil { // the socket got the limit after the call had arrived
+		ctx.Leased++
+		moveQueued(ctx, k, rec)
+		return
+	}
 	if rec.Permit {
 		p.Turns.Charge(rec.Size)
 		unqueue(ctx, k, rec)

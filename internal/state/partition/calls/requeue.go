@@ -1,7 +1,9 @@
 package calls
 
 import (
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -25,6 +27,7 @@ func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		leaveChain(ctx, rec)
 	}
 	switch {
+	case holdForLimit(ctx, k, rec):
 	case holdForVersion(ctx, k, rec):
 		return
 	case rec.Resumes():
@@ -88,6 +91,9 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 	rec := Load(ctx, l.Seq)
 	k := ctx.MustSocket(rec.Socket)
 	unlease(ctx, k)
+	if rec.HasLimitPlace() {
+		limits.Release(ctx, k, rec)
+	}
 	releaseSnapshot(ctx, rec)
 	if !l.Aborting {
 		then(k, rec)
@@ -120,6 +126,11 @@ func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason 
 // ChargeLost charges a call with the loss of its session. inProcess is set if it ran in the node's process.
 func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string, inProcess bool) {
 	rec.Lost++
+	if plant.On(plant.LimitPlaceLeaks) && rec.HasLimitPlace() {
+		l, key := limits.Of(ctx, k, rec)
+		l.Running, key.Running = l.Running+1, key.Running+1
+		limits.Settle(ctx, l, key)
+	}
 	limit := uint32(messages.MaxLost)
 	if inProcess {
 		limit = max(messages.MaxLostInProcess, rec.Lost)

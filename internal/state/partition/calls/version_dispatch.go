@@ -26,16 +26,28 @@ type router struct {
 
 func (r *router) dispatch() {
 	ctx, p := r.ctx, r.p
-	for p.Leases() && (len(p.VersionQueues) > 0 || p.Turns.Any() && (p.CanServe() || p.CanBeat() || len(p.Config.Versions) > 0)) {
+	for p.Leases() && (len(p.VersionQueues)+len(p.Limits.Ready) > 0 || p.Turns.Any() && (p.CanServe() || p.CanBeat() || len(p.Config.Versions) > 0)) {
 		ctx.FlushCoalesced()
 		if ctx.Leased >= apply.MaxLeases {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
 			return
 		}
-		if r.limited = false; !r.serveVersion() && !r.serveSocket() {
+		if r.limited = false; !r.serveVersion() && !r.serveLimitOrSocket() {
 			return
 		}
 	}
+}
+
+func (r *router) serveLimitOrSocket() bool {
+	due := r.p.Limits.Due()
+	if due && r.serveLimit() {
+		return true
+	}
+	if r.serveSocket() {
+		r.p.Limits.SocketServed()
+		return true
+	}
+	return !due && r.serveLimit()
 }
 
 // serveVersion leases or moves the first call of a version's queue, and reports whether it has.
@@ -43,7 +55,7 @@ func (r *router) serveVersion() bool {
 	ctx := r.ctx
 	for _, q := range r.p.VersionQueues {
 		k, rec := ctx.SocketByNumber(q.Socket), r.read(q.First(ctx.Tx, q.Name()))
-		misplaced := isMisplaced(ctx, k, rec)
+		misplaced := isMisplaced(ctx, k, rec) || limitOf(ctx, k, rec) != nil
 		if !misplaced && (!k.MayLease(q.Woken) || !r.hasSlot(k, rec)) {
 			continue
 		}

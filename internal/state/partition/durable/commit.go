@@ -30,7 +30,7 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 		return
 	}
 	call.AppendLog(ctx.Tx, rec, c.Log)
-	if reason := stallReason(h, c); reason != "" {
+	if reason := cmp.Or(stallReason(h, c), undeclaredLimit(ctx, k, c.Changes)); reason != "" {
 		stall(ctx, k, rec, h, reason)
 		return
 	}

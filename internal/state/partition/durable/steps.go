@@ -21,7 +21,7 @@ import (
 // StepConfig returns the configuration of the internal socket for a durable function's steps.
 func StepConfig(c *messages.ConfigureSocket) *messages.ConfigureSocket {
 	return &messages.ConfigureSocket{Socket: messages.StepSocket(c.Socket), Name: c.Name, Processor: c.Processor, Function: c.Function,
-		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone}
+		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone, SharedLimit: c.SharedLimit}
 }
 
 // stepSocket returns the socket for a function's steps, and opens it if necessary. It stays open until
@@ -51,11 +51,30 @@ func asCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	}
 	converted := &messages.Request{Number: r.Number, Target: k.Config.Name, Digest: r.Digest, Ordinal: r.Ordinal, Awaited: r.Awaited,
 		Policy: r.Policy, RunTags: r.RunTags, Socket: stepSocket(ctx, k).ID, Partition: uint32(ctx.Group)}
-	closure := &messages.Closure{Name: call.Cut(r.Target, messages.MaxStepName), Turn: h.Turns + 1, Tag: rec.Attempt}
+	closure := &messages.Closure{Name: call.Cut(r.Target, messages.MaxStepName), Turn: h.Turns + 1, Tag: rec.Attempt, SharedLimit: stepLimit(ctx, r)}
 	if ctx.Partition.Level >= messages.LevelRunTags {
 		closure.Tags = tags.OfStep(rec.Call, r.RunTags)
 	}
 	return converted, closure
+}
+
+// undeclaredLimit returns why a turn cannot be committed if one of its steps names an unknown shared
+// limit, or else "". The turn then runs again after an upgrade, which can correct the name.
+func undeclaredLimit(ctx *apply.Context, k *socket.Socket, c *messages.Changes) string {
+	for _, r := range c.GetRequests() {
+		if name := stepLimit(ctx, r); name != "" && ctx.Limit(k.Config.Processor, name) == nil {
+			return fmt.Sprintf("step %.80s: shared limit %.80q is not declared; declare it outside any function, and deploy again", r.Target, name)
+		}
+	}
+	return ""
+}
+
+// stepLimit returns the shared limit that a request names. Older replicas ignore the field.
+func stepLimit(ctx *apply.Context, r *messages.Request) string {
+	if r.Kind != messages.RequestKind_REQUEST_STEP || ctx.Partition.Level < messages.LevelSharedLimits {
+		return ""
+	}
+	return r.SharedLimit
 }
 
 // addStep adds to a step's start what a worker needs to rebuild the closure, and returns the commit to

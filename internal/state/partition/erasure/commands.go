@@ -7,6 +7,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -89,6 +90,7 @@ func (e *eraser) erase(id messages.CallID) bool {
 		e.work += call.OpenBlock(ctx.Tx, rec.Block).Range().Len()
 	}
 	calls.EraseFromKey(ctx, rec)
+	limits.Erase(ctx, rec)
 	retention.Erase(ctx, ctx.MustSocket(rec.Socket), rec)
 	return true
 }

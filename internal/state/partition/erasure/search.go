@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
@@ -162,6 +163,12 @@ func (s *search) socket(id string) *messages.ConfigureSocket {
 func (s *search) addCall(rec *call.Record) {
 	e := &messages.Erasable{Id: rec.Id, Tracking: rec.Tracking, Parents: parentsOf(rec.Call), Socket: rec.Socket, Name: rec.Name,
 		Key: rec.MailboxKey, Ended: ended(rec), Sinks: s.socket(rec.Socket).GetSinks()}
+	if rec.SharedLimit != "" {
+		e.SharedLimit, e.LimitKey, e.LimitProcessor = rec.SharedLimit, rec.LimitKey, s.socket(rec.Socket).GetProcessor()
+		if l := limit.Load(s.view, limit.ID{Processor: e.LimitProcessor, Name: e.SharedLimit}); l != nil && e.LimitKey == "" {
+			e.LimitKey = l.KeyOf(rec.Call) // the call may have ended before it reached the limit
+		}
+	}
 	if !cancellable(rec) || !s.ofActor(rec.Call) {
 		e.Obstacle = s.obstacle(rec)
 	}

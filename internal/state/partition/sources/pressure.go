@@ -59,7 +59,7 @@ func ancestors(view kv.View, k *socket.Socket) (ids [][]byte) {
 	left := sampleSize
 	for r := range seqrange.Descend(view, stateindex.Socket(k.Number, stateindex.Open), math.MaxInt64) {
 		c := call.At(view, call.Place{Seq: r.Last, Block: r.Block})
-		if c.Held == messages.Hold_HOLD_NONE && len(c.Parent) > 0 && c.Plug == "" { // plugs have their own backpressure
+		if (c.Held == messages.Hold_HOLD_NONE || c.Held == messages.Hold_HOLD_LIMIT) && len(c.Parent) > 0 && c.Plug == "" { // plugs have their own backpressure
 			ids = append(ids, c.Tracking, c.Parent)
 		}
 		if left--; left == 0 {

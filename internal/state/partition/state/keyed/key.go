@@ -82,9 +82,10 @@ func Scan(view kv.View, prefix string, scope uint32, after *string) iter.Seq2[ID
 // Key is the state of one mailbox.
 type Key struct {
 	ID
-	Waiting uint64 // calls without a permit, including Next
-	Next    Entry  // the first of them
-	Ticket  uint64 // Next's ticket in its socket's ready queue; 0 while the key is blocked
+	Waiting uint64     // calls without a permit, including Next
+	Next    Entry      // the first of them
+	Ticket  uint64     // Next's ticket in its socket's ready queue; 0 while the key is blocked
+	Limited LimitOffer // replaces Ticket if Next has a shared limit
 
 	Permits uint64
 	Holders []uint64 // up to messages.MaxBusyLimit of the calls with a permit, oldest first
@@ -99,6 +100,13 @@ type Key struct {
 
 	Overrides
 	stored bool
+}
+
+// LimitOffer is the position of a call in a shared limit.
+type LimitOffer struct {
+	Limit, Key string
+	Queue      uint64
+	Calls      uint64 // the waiting calls that the limit counts for it; 0 if there is no offer
 }
 
 // Overrides are the settings that a user gave to one key.
@@ -180,8 +188,11 @@ func (k *Key) Save(tx kv.Tx) {
 	if b = codec.Flag(b, k.Rate != nil); k.Rate != nil {
 		b = codec.Text(b, *k.Rate)
 	}
-	if k.Chain != (Chain{}) {
+	if k.Chain != (Chain{}) || k.Limited.Calls != 0 {
 		b = binary.AppendUvarint(append(b, byte(k.Chain.Stage)), k.Chain.Void)
+	}
+	if o := k.Limited; o.Calls != 0 {
+		b = binary.AppendUvarint(binary.AppendUvarint(codec.Text(codec.Text(b, o.Limit), o.Key), o.Queue), o.Calls)
 	}
 	tx.Set(k.StoreKey(records), b)
 	k.stored = true
@@ -213,6 +224,9 @@ func decode(id ID, value []byte) *Key {
 	}
 	if r.More() {
 		k.Chain = Chain{ChainStage(r.Uint()), r.Uint()}
+	}
+	if r.More() {
+		k.Limited = LimitOffer{r.Text(), r.Text(), r.Uint(), r.Uint()}
 	}
 	return k
 }

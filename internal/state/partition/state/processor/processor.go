@@ -34,6 +34,7 @@ const (
 	beating   // the free beat slots follow; never below LevelBeatSlots
 	mixed     // the kinds of the slots follow; never below LevelConcurrency
 	grouped   // the groups of the slots follow; never below LevelNodeQueues
+	limited   // the turns of shared limits follow; never below LevelSharedLimits
 )
 
 // Running is the status in which a processor's calls are leased.
@@ -47,6 +48,7 @@ type Processor struct {
 	Leaving bool                         // goes with its last socket
 	Pinned  uint64                       // the latest moment of the model, as an index of its log, as of which a workflow was sent that runs here
 	Turns   Turns
+	Limits  LimitTurns
 	Credits Credits
 
 	VersionQueues []*VersionQueue // none is empty; the first is served next
@@ -109,6 +111,9 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if flags&grouped != 0 {
 			groups = readGroups(&r)
 		}
+		if flags&limited != 0 {
+			p.Limits = readLimitTurns(&r)
+		}
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
 		p.Credits.kinds, p.Credits.groups = kinds, groups
@@ -145,6 +150,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	if len(p.Credits.groups) > 0 {
 		flags |= grouped
 	}
+	if !p.Limits.isEmpty() {
+		flags |= limited
+	}
 	if b = append(b, flags); p.Pinned != 0 {
 		b = binary.AppendUvarint(b, p.Pinned)
 	}
@@ -159,6 +167,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	}
 	if flags&grouped != 0 {
 		b = appendGroups(b, p.Credits.groups)
+	}
+	if flags&limited != 0 {
+		b = p.Limits.append(b)
 	}
 	b = p.Credits.append(p.Turns.append(b))
 	tx.Set(append([]byte(states), p.ID...), b)

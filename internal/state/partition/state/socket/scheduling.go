@@ -41,8 +41,12 @@ func (s *Socket) Backlog() (calls, bytes uint64) {
 
 // Plain reports whether new calls go to the plain mailbox and need no record until their lease.
 func (s *Socket) Plain() bool {
-	return s.Config.Keys == nil && s.Config.Kind <= messages.FunctionKind_FUNCTION_GENERATOR
+	return s.Config.Keys == nil && s.Config.Kind <= messages.FunctionKind_FUNCTION_GENERATOR && s.Config.SharedLimit == ""
 }
+
+// HasSharedLimit reports whether the socket names a shared limit for its own calls. That of a durable
+// function applies only to its steps.
+func (s *Socket) HasSharedLimit() bool { return s.Config.SharedLimit != "" && !s.Config.Kind.Durable() }
 
 func (s *Scheduling) append(b []byte) []byte {
 	b = s.Woken.Append(s.Ready.Append(b))

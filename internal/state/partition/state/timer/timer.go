@@ -81,6 +81,10 @@ const (
 
 	ResumeStalled Kind = 63 // calls that stalled without their version resume; target: from which position, and the processor's ID
 
+	Limit      Kind = 70 // the pause or rest of a shared limit or key ends; target: the limit's ID, and a slash and the key
+	LimitKeys  Kind = 71 // a new declaration continues to be applied to a limit's keys; target: its ID
+	LimitCalls Kind = 72 // calls continue to leave their former limit or key; target: their socket's number, and from which position
+
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash
 	DropChunkBlobs Kind = 57 // a chunk of a dropped value releases its blobs; target: the value's hash and the chunk's index
 	DropUpload     Kind = 58 // an upload expires; target: its ID

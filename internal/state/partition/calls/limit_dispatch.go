@@ -1,0 +1,130 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// MayStartLimited reports whether a socket allows the calls in one of a limit's queues to start.
+func MayStartLimited(k *socket.Socket, q *limit.Queue) bool {
+	if _, rests := k.Pace.Rests(); rests || k.Stage >= socket.Forced || k.Paused() || k.Config.Ordered && k.Leased > 0 {
+		return false
+	}
+	return q.Class == limit.Holder || k.Holder.Seq == 0 && (q.Class == limit.Exempt || k.HeldBack() == nil)
+}
+
+// serveLimit gives the turn to the first shared limit that can lease or move a call, and reports whether
+// one has.
+func (r *router) serveLimit() bool {
+	ctx, p := r.ctx, r.p
+	if len(p.Limits.Ready) == 0 || !p.Routes() && !p.Credits.Free(false) && !p.Credits.Free(true) {
+		return false
+	}
+	ctx.FlushCoalesced()
+	if ctx.Leased >= apply.MaxLeases {
+		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
+		return false
+	}
+	for _, name := range p.Limits.Ready {
+		l := limits.Must(ctx, p.ID, name)
+		if q := r.nextQueue(l); q != nil {
+			leaseLimited(ctx, p, l, q)
+			return true
+		}
+	}
+	return false
+}
+
+// nextQueue returns the queue with the best offer, among those whose first call can start. It returns
+// nil if there is none.
+func (r *router) nextQueue(l *limit.Limit) (best *limit.Queue) {
+	for _, q := range l.Queues {
+		if q.Offers.Len == 0 || best != nil && !precedes(r.ctx, l, q, best) {
+			continue
+		}
+		k := r.ctx.SocketByNumber(q.Socket)
+		if !MayStartLimited(k, q) {
+			continue
+		}
+		if routes := r.p.Routes(); routes && r.hasSlot(k, r.read(firstCall(r.ctx, l, q))) || !routes && r.p.Credits.Free(k.Config.Alone) {
+			best = q
+		}
+	}
+	return best
+}
+
+func precedes(ctx *apply.Context, l *limit.Limit, a, b *limit.Queue) bool {
+	if a.Offers.First == b.Offers.First { // the same key and priority
+		return firstCall(ctx, l, a) < firstCall(ctx, l, b)
+	}
+	return a.Offers.First.Before(b.Offers.First)
+}
+
+// firstCall returns the position of the call in a queue's first offer.
+func firstCall(ctx *apply.Context, l *limit.Limit, q *limit.Queue) uint64 {
+	return ctx.LimitKey(l, q.Offers.First.Key).Lane(q.Number).Calls.First.Order
+}
+
+// leaseLimited gives a place and a slot to the first call of a queue. If a setting has changed and its
+// timer has not reached the call yet, it applies that change instead.
+func leaseLimited(ctx *apply.Context, p *processor.Processor, l *limit.Limit, q *limit.Queue) {
+	k, key, rec := ctx.SocketByNumber(q.Socket), ctx.LimitKey(l, q.Offers.First.Key), Load(ctx, firstCall(ctx, l, q))
+	if cause, _ := key.Blocked(l.PerKey); cause != "" || !belongsIn(ctx, k, rec, l, key.Name, q) {
+		ctx.Leased++
+		moveQueued(ctx, k, rec)
+		return
+	}
+	if rec.Held == messages.Hold_HOLD_LIMIT {
+		takePlace(ctx, p, l, key)
+		leaveLimit(ctx, k, rec)
+	} else {
+		mailbox := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
+		if reason, _ := mailbox.Blocked(rulesOf(ctx, mailbox.ID)); reason != "" || !joinChain(ctx, p, k, mailbox, rec) {
+			ctx.Leased++
+			settleKey(ctx, mailbox)
+			return
+		}
+		takePlace(ctx, p, l, key)
+		leaveKey(ctx, mailbox, mailbox.Next)
+		grantPermit(ctx, mailbox, rec)
+	}
+	k.Holder = socket.Holder{} // it can only be this call, and the lease sets it again
+	stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
+	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
+	start := lease(ctx, p, k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec))
+	addLimitSpacings(start, l, key)
+	rec.SharedLimit, rec.LimitKey, rec.LimitAttempt = l.Name, key.Name, rec.Attempt
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// takePlace counts an attempt, and ends the turns of its limit and key. The caller settles both.
+func takePlace(ctx *apply.Context, p *processor.Processor, l *limit.Limit, key *limit.Key) {
+	l.Start(l.Total, ctx.Now)
+	key.Start(l.PerKey, ctx.Now)
+	key.Ticket = 0
+	p.Limits.LimitServed(l.Name, &p.Turns)
+}
+
+func addLimitSpacings(start *messages.Start, l *limit.Limit, key *limit.Key) {
+	addSpacing(start, l.Rules(l.Total).RateLimit(), true, "limit", l.Name)
+	addSpacing(start, key.Rules(l.PerKey).RateLimit(), true, "limit key", l.Name, key.Name)
+}
+
+// addStoredLimitSpacings is addLimitSpacings for a start that is sent again.
+func addStoredLimitSpacings(view kv.View, start *messages.Start, rec *call.Record) {
+	if !rec.HasLimitPlace() {
+		return
+	}
+	if l := limit.Load(view, limit.ID{Processor: start.Processor, Name: rec.SharedLimit}); l != nil {
+		addLimitSpacings(start, l, l.LoadKey(view, rec.LimitKey))
+	}
+}
