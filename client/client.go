@@ -108,6 +108,7 @@ type Client struct {
 	reached atomic.Bool // a node has answered, be it with a refusal
 	settled atomic.Bool // a node was chosen to begin with
 
+	hasStalls   atomic.Bool // see requireStalls
 	hasPolicies atomic.Bool // see checkPolicies
 	hasRunTags  atomic.Bool // see checkRunTags
 

@@ -13,6 +13,9 @@ func (c *Client) checkPolicies(ctx context.Context, request any) error {
 	if err := c.checkRunTags(ctx, request); err != nil {
 		return err
 	}
+	if needsStalls(request) {
+		return c.requireStalls(ctx, "submit")
+	}
 	if !needsPolicies(request) || c.hasPolicies.Load() {
 		return nil
 	}

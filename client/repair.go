@@ -50,3 +50,23 @@ func (c *Client) RetryCalls(ctx context.Context, ids []string) ([]*messages.Retr
 	response, err := Ask(ctx, c, messagesconnect.TasksClient.RetryCalls, &messages.RetryCallsRequest{Ids: ids})
 	return response.GetCalls(), err
 }
+
+// RetryStalled queues those of up to 256 calls that have stalled, with all their retries, and returns a
+// result for each. For a durable call, it also retries the stalled steps.
+// Errors: Invalid, Conflict (the feature level is too low), Unavailable.
+func (c *Client) RetryStalled(ctx context.Context, ids []string) ([]*messages.RetriedCall, error) {
+	if err := c.requireStalls(ctx, "retry"); err != nil {
+		return nil, err
+	}
+	response, err := Ask(ctx, c, messagesconnect.TasksClient.RetryCalls, &messages.RetryCallsRequest{Ids: ids, Stalled: true})
+	return response.GetCalls(), err
+}
+
+// ResolveCall fails or finishes a stalled call without running its code.
+// Errors: NotFound, Invalid, Conflict (the call is not stalled), Unavailable.
+func (c *Client) ResolveCall(ctx context.Context, m *messages.ResolveCallRequest) (*messages.CallInfo, error) {
+	if m = proto.CloneOf(m); m.Key == "" {
+		m.Key = uuid.NewString()
+	}
+	return Ask(ctx, c, messagesconnect.TasksClient.ResolveCall, m)
+}

@@ -36,6 +36,7 @@ func checkText(m *messages.RunRequest) error {
 	check("RunTags", m.RunTags...)
 	check("ProtectedTags", m.ProtectedTags...)
 	check("Policy.NoRetry", m.Policy.GetNoRetry()...)
+	check("Policy.AfterRetries", m.Policy.GetAfterRetries())
 	if field != "" {
 		return messages.Errorf(messages.Invalid, "send", "call", "the field %s is not valid UTF-8", field)
 	}

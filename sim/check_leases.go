@@ -156,7 +156,7 @@ func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 		}
 	case *messages.AppendItems:
 		l.appendItems(m, reply.GetCompleted())
-	case *messages.Enqueue, *messages.EnqueueBatch, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.Cancel:
+	case *messages.Enqueue, *messages.EnqueueBatch, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.Cancel, *messages.Resolution:
 		if !reply.GetEnqueued().GetDuplicate() {
 			l.emit(m)
 		}

@@ -61,6 +61,7 @@ type statefulWalk struct {
 	rng     *rand.Rand
 	now     int64
 	crashes int // the percentage of attempts whose worker dies
+	outages bool
 	sides   []*walkSide
 	clients []*walkClient
 	calls   int
@@ -301,7 +302,7 @@ func (w *statefulWalk) skipAhead() bool {
 func (w *statefulWalk) resumeStalled() (resumed bool) {
 	for _, p := range w.sides {
 		for _, c := range partition.ListCalls(p.state, &messages.ListCallsRequest{Stalled: true, Rows: messages.MaxPageRows}, nil, 0, w.now).Calls {
-			w.do(p, &messages.Steer{Workflow: c.Id})
+			w.do(p, w.remedy(c))
 			w.counts["stall"]++
 			resumed = true
 		}
@@ -312,7 +313,7 @@ func (w *statefulWalk) resumeStalled() (resumed bool) {
 // act performs a client's next action if it is due.
 func (w *statefulWalk) act(c *walkClient) {
 	if len(c.ids) == len(c.actions) && c.scenarios > 0 {
-		c.actions, c.ids = standin.Scenario(w.rng), nil
+		c.actions, c.ids = w.nextScenario(), nil
 		c.scenarios--
 	}
 	if len(c.ids) == len(c.actions) || c.due > w.now {
@@ -341,9 +342,9 @@ func (w *statefulWalk) submit(a standin.Action) messages.CallID {
 	w.calls++
 	p, key := w.side(a.Target), fmt.Sprint("s", w.calls)
 	id := messages.NewCallID(key, p.group, 0)
-	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay, Tags: a.Tags, RunTags: standin.RunTags(key)}
+	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay, Tags: a.Tags, Policy: a.Policy, RunTags: standin.RunTags(key)}
 	if a.Verb == standin.SubmitBatch {
-		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls[:min(len(a.Calls), 10)], RunTags: standin.RunTags(key)} // the walk's verdicts need few calls
+		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls[:min(len(a.Calls), 10)], Policy: a.Policy, RunTags: standin.RunTags(key)} // the walk's verdicts need few calls
 	}
 	if refusal := w.do(p, m).GetError(); refusal != nil {
 		w.t.Fatalf("seed %d: %v", w.seed, refusal)

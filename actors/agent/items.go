@@ -194,7 +194,7 @@ func (t *itemStream) finish(c *messages.Complete) {
 	}
 	if t.problem != nil && c.Outcome != messages.Outcome_CRASH {
 		c.Outcome, c.Result, c.Output, c.Routed, c.Workflow = t.problem.outcome, nil, nil, nil, nil
-		c.Failure = t.problem.failure("an item or checkpoint cannot be stored")
+		c.Snooze, c.Failure = nil, t.problem.failure("an item or checkpoint cannot be stored")
 	}
 }
 

@@ -44,7 +44,7 @@ func (r *loader) workOf(l *lease) work {
 		Kind: l.start.Kind, ActorID: l.start.ActorId, Subject: l.start.Subject, State: l.start.State, StateTag: l.start.StateTag, Checkpoint: l.start.Checkpoint,
 		Turn: l.start.Turn, Blobs: &r.workerBlobs, Inputs: l.inputs, Pinned: l.pinned, Tags: l.start.Tags, RunTags: l.start.RunTags,
 		RunAhead: l.start.RunAhead, After: l.start.After, SlowLoad: l.start.HomeWait > 0, Memory: r.job.limits.memory,
-		Tries: l.start.Tries, Crashes: l.start.Crashes, Lost: l.start.Lost, MaxRetries: l.start.MaxRetries,
+		Tries: l.start.Tries, Crashes: l.start.Crashes, Lost: l.start.Lost, Snoozes: l.start.Snoozes, MaxRetries: l.start.MaxRetries,
 		ImmediateAnswers: l.start.Kind == messages.FunctionKind_FUNCTION_METHOD && r.values.Level() < messages.LevelAsks,
 	}, r.job.timeLimit(l.start), nil}
 	if l.arguments != nil {

@@ -105,11 +105,11 @@ func (m *mapReads) amend(c *messages.Complete) {
 	switch {
 	case m.outdated != nil: // even if the method caught the error
 		problem := &attemptError{messages.Outcome_RELEASED, failureOutdated, m.outdated}
-		if m.start.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD && m.attempt.number-m.start.Tries >= maxRestarts {
+		if m.start.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD && m.attempt.number-m.start.Tries-m.start.Snoozes >= maxRestarts {
 			problem.outcome = messages.Outcome_EXCEPTION
 		}
 		problem.replace(c)
-		c.Outcome, c.Failure = problem.outcome, problem.failure("a stored map cannot be read")
+		c.Outcome, c.Snooze, c.Failure = problem.outcome, nil, problem.failure("a stored map cannot be read")
 	case !m.start.CommitsMaps && len(c.Changes.GetMaps())+len(c.Changes.GetNotifications()) > 0:
 		badResult(errMapsNeedUpgrade).replace(c)
 	case c.Outcome != messages.Outcome_OK:

@@ -149,7 +149,7 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 	default:
 		return nil, fmt.Errorf("internal error: the worker sent an unknown request kind %.40q", f.Kind)
 	}
-	if len(f.Policy) > 0 && (f.Kind == "step" || f.Kind == "call") {
+	if len(f.Policy) > 0 && (f.Kind == "step" || f.Kind == "call" || f.Kind == "workflow") {
 		r.Policy = new(messages.StepPolicy)
 		if err := protojson.Unmarshal(f.Policy, r.Policy); err != nil {
 			return nil, err

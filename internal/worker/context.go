@@ -17,13 +17,14 @@ import (
 const contextPrefix = "@"
 
 func hasContext(w *Work) bool {
-	return w.Kind != messages.FunctionKind_FUNCTION_PLAIN || len(w.Checkpoint)+len(w.Tags) > 0 || w.RunTags != nil
+	return w.Kind != messages.FunctionKind_FUNCTION_PLAIN || len(w.Checkpoint)+len(w.Tags) > 0 || w.RunTags != nil || w.Snoozes > 0
 }
 
 func appendContext(b []byte, w *Work) []byte {
 	b = appendString(append(b, `{"kind":`...), w.Kind.Word())
 	b = rawMember(b, "checkpoint", w.Checkpoint)
 	b = appendTags(b, w.Tags, w.RunTags)
+	b = intMember(b, "snoozes", int64(w.Snoozes))
 	step := w.Turn.GetStep()
 	if step != nil {
 		b = appendString(append(member(b, "step"), `{"name":`...), step.Name)

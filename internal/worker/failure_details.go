@@ -1,6 +1,10 @@
 package worker
 
 import (
+	"fmt"
+	"strconv"
+	"strings"
+
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/messages"
@@ -19,4 +23,17 @@ func addDetails(f *messages.Failure, text string) {
 	if (protojson.UnmarshalOptions{RecursionLimit: maxDetailsDepth}).Unmarshal([]byte(text), &details) == nil {
 		f.Attributes, f.Cause, f.Members = details.Attributes, details.Cause, details.Members
 	}
+}
+
+// decodeDelay reads the delay that an exception asks for, as "MILLISECONDS [snooze [PAUSE]]".
+func decodeDelay(line string) (after int64, snooze *messages.Snooze) {
+	number, pause, snoozes := strings.Cut(line, " snooze")
+	after, err := strconv.ParseInt(number, 10, 64)
+	if !snoozes {
+		return after, nil
+	}
+	if err != nil {
+		after = -1 // the partition rejects it
+	}
+	return after, &messages.Snooze{After: after, Pause: fmt.Sprintf("%.16s", strings.TrimSpace(pause))}
 }

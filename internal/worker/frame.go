@@ -406,7 +406,8 @@ func decodeDone(d *Done, body []byte) (err error) {
 		// in a second line the arguments of the exception, and in a third its attributes, cause and members.
 		retry, more, _ := strings.Cut(validText(texts[0]), "\n")
 		args, details, _ := strings.Cut(more, "\n")
-		after, _ := strconv.ParseInt(retry, 10, 64)
+		var after int64
+		after, d.Snooze = decodeDelay(retry)
 		d.Failure = &messages.Failure{RetryAfter: after, Args: args, Type: classes[0], Message: validText(texts[3]), Traceback: validText(texts[4]), Bases: classes[1:]}
 		addDetails(d.Failure, details)
 	default:

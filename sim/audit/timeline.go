@@ -67,7 +67,7 @@ type Problem struct {
 func Stateful(events []Event, seen map[messages.CallID]Observation, final Final) (problems []Problem, caused []messages.CallID) {
 	t := &timeline{final: final, sockets: map[string]*messages.ConfigureSocket{}, calls: map[messages.CallID]*tracked{},
 		children: map[messages.CallID][]*tracked{}}
-	checkers := []checker{newJournals(t), newActors(t, seen), newActorWrites(t), newKeys(t), newLimits(t), newItems(t), newEmitted(t), newRunTags(t)}
+	checkers := []checker{newJournals(t), newActors(t, seen), newActorWrites(t), newKeys(t), newLimits(t), newItems(t), newEmitted(t), newRunTags(t), newOutages(t)}
 	for _, t.Event = range events {
 		c := t.record()
 		for _, one := range checkers {

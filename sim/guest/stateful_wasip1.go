@@ -103,9 +103,24 @@ func resumeStalled(ctx context.Context, c *client.Client) {
 	defer cancel()
 	page, _ := c.ListCalls(ctx, &messages.ListCallsRequest{Stalled: true}) // the next round tries again
 	for _, call := range page.GetCalls() {
+		if !call.Kind.Durable() {
+			remedy(ctx, c, call.Id)
+			continue
+		}
 		twin.Note(fmt.Sprintf("stalled %s %s", call.GetId(), call.GetStalled()))
 		_, _ = c.ResumeWorkflow(ctx, call.GetId())
 	}
+}
+
+// remedy retries or fails a stalled call. If the request fails, the next round tries again.
+func remedy(ctx context.Context, c *client.Client, id string) {
+	var err error
+	if rand.IntN(3) == 0 {
+		_, err = c.ResolveCall(ctx, &messages.ResolveCallRequest{Id: id, Fail: true})
+	} else {
+		_, err = c.RetryStalled(ctx, []string{id})
+	}
+	twin.Note(fmt.Sprintf("remedied %s %s", id, outcome("", err)))
 }
 
 // scenarios runs one scenario after another, and waits for the calls of each.
@@ -115,6 +130,9 @@ func (l load) scenarios(ctx context.Context, caller int) {
 	rng := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	for n := 0; (l.calls == 0 || n < l.calls) && time.Now().Before(l.until); n++ {
 		actions := standin.Scenario(rng)
+		if l.flow.Outages && !upgrading() {
+			actions = standin.OutageScenario(rng)
+		}
 		if upgrading() && slices.ContainsFunc(actions, standin.Action.Notifies) && !canNotify(ctx, c) {
 			continue
 		}
@@ -149,7 +167,7 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 	}
 	twin.Note("submitting " + key)
 	if a.Verb == standin.Submit {
-		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, Tags: a.Tags, RunTags: runTags, WaitFull: true})
+		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, Tags: a.Tags, Policy: a.Policy, RunTags: runTags, WaitFull: true})
 		if err != nil {
 			twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 			return nil
@@ -158,9 +176,9 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 		return []string{r.GetId()}
 	}
 	if rand.IntN(laneOneIn) == 0 {
-		return sendLane(ctx, c, a.Target, key, data, nil)
+		return sendLane(ctx, c, a.Target, key, data, a.Policy)
 	}
-	r, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: a.Target, Data: data, Id: key, RunTags: runTags})
+	r, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: a.Target, Data: data, Id: key, Policy: a.Policy, RunTags: runTags})
 	if err != nil {
 		twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 		return nil

@@ -226,6 +226,7 @@ func mutations() []mutation {
 		{bug: plant.PermitFreedOnSuspend, pkg: "sim", test: statefulWalk},
 		{bug: plant.LimitPlaceLeaks, pkg: "sim", test: "TestSharedLimitsHoldUnderFaults"},
 		{bug: plant.PermitFreedOnAbort, pkg: "sim", test: statefulWalk},
+		{bug: plant.StallFreesKey, pkg: "sim", test: "TestSnoozesStallsAndDeadlinesKeepTheirGuarantees"},
 		{bug: plant.CancelLostOnContinue, pkg: "sim", test: statefulWalk},
 		{bug: plant.SeedKeptOnContinue, pkg: "sim", test: statefulWalk},
 		{bug: plant.AnswerCountedTwice, pkg: "sim", test: statefulWalk},

@@ -45,7 +45,7 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 		// No checker tolerates a stall with this type.
 		return Attempt{End: stall(fmt.Sprintf("%s was started as %s", s.Function, s.Kind))}
 	}
-	fails := r.rng.Float64() < f.Fails || f.Name == "step" && IsBroken(s.Commit)
+	fails := r.rng.Float64() < f.Fails || f.Name == "step" && IsBroken(s.Commit) || r.isThrottled(s)
 	switch {
 	case f.Kind.Durable():
 		return r.turn(s)
@@ -71,6 +71,9 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 		// Unlike a real runner, this one still reports its changes. The partition must ignore them.
 		a.End.Outcome, a.End.Result = messages.Outcome_EXCEPTION, nil
 		a.End.Failure = &messages.Failure{Type: "RuntimeError", Message: "injected failure"}
+		if r.isThrottled(s) {
+			a.End.Snooze = &messages.Snooze{After: r.rng.Int64N(150)}
+		}
 	}
 	return a
 }

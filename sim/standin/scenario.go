@@ -40,6 +40,7 @@ type Action struct {
 	Delay  int64                 // their delay in milliseconds
 	Broken bool                  // the canary's commit is one that IsBroken reports
 	Tags   []string
+	Policy *messages.StepPolicy
 
 	Call   int    // the index of the Submit action
 	Answer string // the ID of an answer, which is also its value

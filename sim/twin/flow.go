@@ -50,6 +50,8 @@ type Flow struct {
 	Concurrency int `json:"concurrency,omitempty" yaml:"concurrency"`
 
 	Stateful int `json:"stateful,omitempty" yaml:"stateful"` // the number of clients that run the scenarios of package standin
+
+	Outages bool `json:"outages,omitempty" yaml:"outages"` // the stateful clients' calls snooze, stall and have deadlines
 }
 
 // Function is one in every module. It gives back its name and its arguments,

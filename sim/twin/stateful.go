@@ -262,6 +262,9 @@ func (c *child) runStateful(q request) *messages.Complete {
 			return nil
 		}
 	}
+	if snooze := a.End.Snooze; snooze != nil {
+		a.End.Result = fmt.Appendf(nil, "%d snooze %s", snooze.After, snooze.Pause)
+	}
 	return standin.WithTags(s, a.End)
 }
 

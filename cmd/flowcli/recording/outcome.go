@@ -53,6 +53,8 @@ func Compare(r *messages.Recording, done *worker.Done) (Change, string) {
 func compareEnds(r *messages.Recording, done *worker.Done) (Change, string) {
 	call, failure, waits := r.Call, Failure(done), done.Outcome == messages.Outcome_SUSPENDED
 	switch {
+	case isLastError(call, failure):
+		return Same, ""
 	case !HasEnded(r):
 		if call.Stalled == "" && call.Kind.Durable() {
 			return Same, "" // its turns have matched
@@ -66,7 +68,7 @@ func compareEnds(r *messages.Recording, done *worker.Done) (Change, string) {
 		if done.Result != nil && call.Workflow == "" {
 			return compareResults(done, call.GetResult())
 		}
-	case call.State == "cancelled" && (waits || done.Outcome == messages.Outcome_TURN_CANCELLED):
+	case (call.State == "cancelled" || call.Error.GetType() == messages.FailureDeadline) && (waits || done.Outcome == messages.Outcome_TURN_CANCELLED):
 		return Same, ""
 	case call.State == "failed" && waits && call.Error.GetTraceback() == "": // the network has ended it
 		return Same, ""
@@ -77,6 +79,15 @@ func compareEnds(r *messages.Recording, done *worker.Done) (Change, string) {
 		return OtherError, fmt.Sprintf("%s, was %s", Summary(failure), Summary(call.Error))
 	}
 	return OtherEnd, newEnd(done) + ", but " + recordedEnd(r)
+}
+
+// isLastError reports whether a failure is the one with which a call stalled, or reached its deadline.
+func isLastError(call *messages.CallInfo, f *messages.Failure) bool {
+	last := call.LastError
+	if call.Error.GetType() == messages.FailureDeadline {
+		last = call.Error.Cause
+	}
+	return f != nil && last != nil && f.Type == last.Type && f.Message == last.Message
 }
 
 // Failure returns the error of an attempt that has failed, or nil.

@@ -90,7 +90,7 @@ func Work(r *messages.Recording, purpose Purpose) (worker.Work, error) {
 	w := worker.Work{
 		Call: id, Tracking: tracking, Attempt: max(call.Attempts, 1), Function: r.Function, Socket: call.Socket, Arguments: call.Arguments,
 		Kind: call.Kind, ActorID: call.MailboxKey, Subject: messages.SubjectOf(call.Tags), State: []byte(r.State),
-		Tries: earlierTries(call), Crashes: call.Crashes, Lost: call.Lost, Tags: r.Tags, RunTags: runTags(r.RunTags),
+		Tries: earlierTries(call), Crashes: call.Crashes, Lost: call.Lost, Snoozes: call.Snoozes, Tags: r.Tags, RunTags: runTags(r.RunTags),
 	}
 	if w.MaxRetries = max(w.Tries, uint32(call.MaxRetries)); r.Code.GetApp() == messages.AppCelery {
 		w.Attempt = 1 // a later attempt only reports the failure of an earlier one
@@ -108,7 +108,7 @@ func Work(r *messages.Recording, purpose Purpose) (worker.Work, error) {
 
 // earlierTries returns the number of failed attempts before a call's last one.
 func earlierTries(call *messages.CallInfo) uint32 {
-	if call.State == "failed" && call.Tries > 0 {
+	if (call.State == "failed" || call.Stalled != "") && call.Tries > 0 {
 		return call.Tries - 1
 	}
 	return call.Tries

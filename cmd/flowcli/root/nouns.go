@@ -26,7 +26,7 @@ func nouns() []noun {
 	const readOnly = "this list is read-only; the network maintains it"
 	rows := []noun{
 		{name: "call", plural: "calls", show: "task show",
-			more: map[string]string{"logs": "logs", "result": "task result", "cancel": "task cancel", "explain": "explain call", "retry": "rerun"}},
+			more: map[string]string{"logs": "logs", "result": "task result", "cancel": "task cancel", "resolve": "task resolve", "explain": "explain call", "retry": "rerun"}},
 		{name: "processor", plural: "processors", synonyms: "proc procs", more: map[string]string{"explain": "explain processor"}},
 		{name: "sink", plural: "sinks", more: map[string]string{"explain": "explain sink"}},
 		{name: "source", plural: "sources", more: map[string]string{"explain": "explain source"}},

@@ -29,6 +29,7 @@ func CallPolicyText(p *messages.StepPolicy) string {
 	} else if p.Timelimit != nil {
 		lines = append(lines, "Time limit: none")
 	}
+	lines = append(lines, StallPolicyLines(p.AfterRetries, p.GetDeadline())...)
 	return strings.Join(lines, "\n")
 }
 
@@ -46,5 +47,22 @@ func callPolicyDocument(p *messages.StepPolicy) (d document.Object) {
 	if len(p.NoRetry) > 0 {
 		d = append(d, document.Member{Name: "no_retry", Value: p.NoRetry})
 	}
+	if p.AfterRetries != "" {
+		d = append(d, document.Member{Name: "after_retries", Value: p.AfterRetries})
+	}
+	if p.Deadline != nil {
+		d = append(d, document.Member{Name: "deadline", Value: p.GetDeadline()})
+	}
 	return d
+}
+
+// StallPolicyLines describes the settings after_retries and deadline, if they are set.
+func StallPolicyLines(afterRetries string, deadline int64) (lines []string) {
+	if afterRetries != "" {
+		lines = append(lines, "After retries: "+afterRetries)
+	}
+	if deadline > 0 {
+		lines = append(lines, fmt.Sprintf("Deadline: %s", time.Duration(deadline)*time.Millisecond))
+	}
+	return lines
 }

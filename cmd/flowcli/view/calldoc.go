@@ -39,7 +39,8 @@ func CallDocument(c *messages.CallInfo) document.Object {
 	if c.Kind != messages.FunctionKind_FUNCTION_PLAIN {
 		d = append(d, document.Member{Name: "kind", Value: c.Kind.Word()})
 	}
-	for _, m := range [][2]string{{"held", c.Held}, {"not_before", Clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"shared_limit", c.SharedLimit}, {"limit_key", c.LimitKey}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
+	for _, m := range [][2]string{{"held", c.Held}, {"not_before", Clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"shared_limit", c.SharedLimit}, {"limit_key", c.LimitKey},
+		{"deadline_at", Clock(c.DeadlineAt)}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
 		if m[1] != "" {
 			d = append(d, document.Member{Name: m[0], Value: m[1]})
 		}
@@ -55,6 +56,12 @@ func CallDocument(c *messages.CallInfo) document.Object {
 	}
 	if len(c.RunTags) > 0 {
 		d = append(d, document.Member{Name: "run_tags", Value: json.RawMessage(messages.TagsJSON(c.RunTags))})
+	}
+	if c.Snoozes > 0 {
+		d = append(d, document.Member{Name: "snoozes", Value: c.Snoozes})
+	}
+	if c.LastError != nil {
+		d = append(d, document.Member{Name: "last_error", Value: FailureDocument(c.LastError)})
 	}
 	if c.Policy != nil {
 		d = append(d, document.Member{Name: "policy", Value: callPolicyDocument(c.Policy)})

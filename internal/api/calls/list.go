@@ -134,13 +134,13 @@ func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCall
 	if query.Sight, err = s.guard.Sight(ctx); err != nil {
 		return nil, err
 	}
-	query.Durable, query.Stalled, query.Approvals = m.Durable || m.Stalled, m.Stalled, m.Approvals
-	if query.Durable && m.Workflows {
+	query.Durable, query.Stalled, query.Approvals = m.Durable || m.Stalled && s.cluster.Level() < messages.LevelStalls, m.Stalled, m.Approvals
+	if (m.Durable || m.Stalled) && m.Workflows {
 		return nil, messages.Errorf(messages.Invalid, op, "calls", "the filters \"durable\" and \"stalled\" cannot be combined with the filter \"workflows\"")
 	}
 	if query.Durable && s.cluster.Level() < messages.LevelDurable { // there are none, and older nodes would ignore the filter
 		query.Socket, query.Name = "durable", ""
-	} else if query.Awaiting = m.Awaiting; m.Workflows || m.Awaiting && !query.Durable {
+	} else if query.Awaiting = m.Awaiting; m.Workflows || m.Awaiting && !m.Durable && !m.Stalled {
 		query.Socket = messages.WorkflowSocket
 	} else if m.Name != "" {
 		// Partitions go by the name. Nodes of an earlier release ignore it, and list this socket.

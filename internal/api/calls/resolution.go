@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
 
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -24,7 +25,8 @@ func (s *Service) ResolveCall(ctx context.Context, request *connect.Request[mess
 	if err != nil {
 		return nil, err
 	}
-	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	// A client must not be able to avoid the audit record by disconnecting.
+	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
 	defer cancel()
 	id, err := s.ParseID(bounded, op, m.Id)
 	if err != nil {
@@ -33,6 +35,13 @@ func (s *Service) ResolveCall(ctx context.Context, request *connect.Request[mess
 	command := &messages.Resolution{Call: id.Bytes(), By: who, Result: []byte(m.Result), Key: cmp.Or(m.Key, uuid.NewString())}
 	reply, position, err := s.cluster.Propose(bounded, id.Partition(), command)
 	if err := rpc.Refusal(reply, err); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	verb := "set the result of"
+	if m.Fail {
+		verb = "failed"
+	}
+	if err := s.guard.RecordEdit(ctx, reply.GetCall().GetCall().GetName(), guard.DescribeCalls(verb, "stalled call", []string{id.String()})); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
 	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, position)

@@ -13,13 +13,17 @@ import (
 
 const opRetry = "retry"
 
-// RetryCalls ends the retry delay of each call independently.
+// RetryCalls ends the retry delay or the stall of each call independently.
 func (s *Service) RetryCalls(ctx context.Context, request *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error) {
 	ids := request.Msg.Ids
 	if len(ids) == 0 || len(ids) > messages.MaxDead {
 		return nil, messages.Errorf(messages.Invalid, opRetry, "calls", "invalid number of call IDs: %d (must be 1 to %d)", len(ids), messages.MaxDead)
 	}
-	if refusal := model.KnowsRepair(s.cluster.Level(), messages.LevelRetryNow, opRetry, "calls"); refusal != nil {
+	needed := uint32(messages.LevelRetryNow)
+	if request.Msg.Stalled {
+		needed = messages.LevelStalls
+	}
+	if refusal := model.KnowsRepair(s.cluster.Level(), needed, opRetry, "calls"); refusal != nil {
 		return nil, refusal
 	}
 	who, err := rpc.Owner(request.Msg.Owner, request.Header())
@@ -31,7 +35,7 @@ func (s *Service) RetryCalls(ctx context.Context, request *connect.Request[messa
 	group.SetLimit(cancelConcurrency)
 	for i, id := range ids {
 		group.Go(func() error {
-			retried, err := s.retryCall(ctx, id, who)
+			retried, err := s.retryCall(ctx, id, who, request.Msg.Stalled)
 			response.Calls[i] = &messages.RetriedCall{Id: id, Retried: retried}
 			if err != nil {
 				response.Calls[i].Error = rpc.InfoOf(ctx, err)
@@ -43,13 +47,13 @@ func (s *Service) RetryCalls(ctx context.Context, request *connect.Request[messa
 	return connect.NewResponse(response), nil
 }
 
-func (s *Service) retryCall(ctx context.Context, text, who string) (bool, error) {
+func (s *Service) retryCall(ctx context.Context, text, who string, stalled bool) (bool, error) {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	id, err := s.ParseID(bounded, opRetry, text)
 	if err != nil {
 		return false, err
 	}
-	reply, _, err := s.cluster.Propose(bounded, id.Partition(), &messages.RetryNow{Call: id.Bytes(), By: who})
+	reply, _, err := s.cluster.Propose(bounded, id.Partition(), &messages.RetryNow{Call: id.Bytes(), By: who, Stalled: stalled})
 	return reply.GetCall() != nil, rpc.Annotate(ctx, rpc.Refusal(reply, err), opRetry, "call "+text)
 }

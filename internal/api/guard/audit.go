@@ -23,7 +23,7 @@ const skipsAudit = "/" + messagesconnect.TasksName + "/"
 
 // withRequester records the sender in the request's context, for the audit log.
 func (g *Guard) withRequester(ctx context.Context, request connect.AnyRequest) context.Context {
-	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsDeadLetters(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
+	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsCalls(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
 		return ctx
 	}
 	return context.WithValue(ctx, byKey{}, g.requester(ctx, request.Peer(), request.Header()))

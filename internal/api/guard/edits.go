@@ -12,9 +12,10 @@ import (
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// editsDeadLetters reports whether a method of the Tasks service writes to the audit log.
-func editsDeadLetters(procedure string) bool {
-	return procedure == messagesconnect.TasksEditDeadProcedure || procedure == messagesconnect.TasksPatchDeadProcedure || procedure == messagesconnect.TasksDropDeadProcedure
+// editsCalls reports whether a method of the Tasks service writes to the audit log.
+func editsCalls(procedure string) bool {
+	return procedure == messagesconnect.TasksEditDeadProcedure || procedure == messagesconnect.TasksPatchDeadProcedure || procedure == messagesconnect.TasksDropDeadProcedure ||
+		procedure == messagesconnect.TasksResolveCallProcedure
 }
 
 // RecordEdit adds an audit record for a change that the requester has made in a socket's partition.

@@ -22,7 +22,8 @@ const (
 )
 
 // warningOrder lists the kinds of warnings in the order of a report.
-var warningOrder = []string{messages.WarningNodeLoss, messages.WarningBlocked, messages.WarningRetrying, messages.WarningStalled, messages.WarningPaused, messages.WarningExpected}
+var warningOrder = []string{messages.WarningNodeLoss, messages.WarningBlocked, messages.WarningRetrying, messages.WarningStalled, messages.WarningPaused, messages.WarningExpected,
+	messages.WarningSnoozing}
 
 func compareWarnings(a, b *messages.SocketWarning) int {
 	return cmp.Or(slices.Index(warningOrder, a.Kind)-slices.Index(warningOrder, b.Kind), cmp.Compare(a.Socket, b.Socket))
@@ -51,6 +52,11 @@ func warningsOf(socket *messages.Object, a *messages.SocketActivity) (all []*mes
 	}
 	if socket.GetSocket().GetExpected() && a.Queued > 0 {
 		add(messages.WarningExpected, "%s waiting for a version that declares this socket", rpc.Count(a.Queued, "call"))
+	}
+	if a.Snoozes > 0 {
+		id := messages.CallIDFrom(a.SnoozingCall).String()
+		add(messages.WarningSnoozing, "call %s has snoozed %d times", id, a.Snoozes)
+		all[len(all)-1].Call = id
 	}
 	if a.Losses > 0 {
 		id := messages.CallIDFrom(a.LostCall).String()

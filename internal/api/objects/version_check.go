@@ -23,6 +23,9 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 			return refusal
 		}
 	}
+	if err := o.checkStallsSupported(ctx, command); err != nil {
+		return err
+	}
 	needs, secrets := usesNewFields(command)
 	placing := adds(command, func(p *messages.Processor) bool { return p.GetScheduler()+p.GetStrategy()+p.GetPrefer() != "" })
 	forces := adds(command, (*messages.Processor).GetForceMin)
@@ -132,6 +135,18 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 			if refusal := model.KnowsLabels(view, "add processor", ""); refusal != nil {
 				return refusal
 			}
+		}
+		return nil
+	})
+}
+
+func (o *Service) checkStallsSupported(ctx context.Context, command proto.Message) error {
+	if !sets(command, model.UsesStalls) {
+		return nil
+	}
+	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if refusal := model.KnowsStalls(model.FeatureLevel(view), "change", "the configuration"); refusal != nil {
+			return refusal
 		}
 		return nil
 	})

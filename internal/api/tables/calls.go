@@ -91,6 +91,9 @@ func callColumns() []Column {
 		column("result", "json", "return value; null if there is none or it is too large to list", func(c call) any { return c.Result }),
 		column("output", "json", "value that the function stored in its output argument", func(c call) any { return c.Output }),
 		column("tags", "json", "object with the call's tags, as in tags ->> 'order'; null if there are none", func(c call) any { return string(messages.TagsJSON(c.Tags)) }),
+		column("stalled", "text", "why the call has stalled; null if it has not", func(c call) any { return c.Stalled }),
+		column("snoozes", "integer", "attempts that ended with a snooze", func(c call) any { return c.Snoozes }),
+		column("deadline", "time", "when the call must have completed", func(c call) any { return moment(c.DeadlineAt) }),
 	}
 }
 

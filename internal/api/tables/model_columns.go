@@ -30,6 +30,9 @@ func processorColumns() []Column {
 		column("cron", "text", "cron expression of the schedule", func(o object) any { return o.GetProcessor().Cron }),
 		column("description", "text", "free-form description", func(o object) any { return o.GetProcessor().Description }),
 		column("resources", "json", "units of named resources that each worker holds, such as {\"gpu\":1}", func(o object) any { return resourcesJSON(o.GetProcessor().Resources) }),
+		column("after_retries", "text", "fail or stall; null means fail", func(o object) any { return o.GetProcessor().AfterRetries }),
+		column("deadline", "integer", "time limit per call in milliseconds; 0 for no limit", func(o object) any { return o.GetProcessor().Deadline }),
+		column("on_stall", "text", "socket that is called for each stall", func(o object) any { return o.GetProcessor().OnStall }),
 	}
 }
 

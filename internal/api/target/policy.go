@@ -14,8 +14,12 @@ func (t *Socket) policy(op string, p *messages.StepPolicy) (*messages.StepPolicy
 	if reason := tree.PolicyProblem(p); reason != "" {
 		return nil, messages.Errorf(messages.Invalid, op, "socket "+t.Name, "invalid policy: %s", reason)
 	}
+	if p.NeedsLevelStalls() && t.level < messages.LevelStalls {
+		return nil, model.KnowsStalls(t.level, op, "socket "+t.Name)
+	}
 	// The copy omits unknown fields, which would otherwise be stored.
-	known := &messages.StepPolicy{Retries: p.Retries, Retrydelay: p.Retrydelay, Timelimit: p.Timelimit, NoRetry: p.NoRetry}
+	known := &messages.StepPolicy{Retries: p.Retries, Retrydelay: p.Retrydelay, Timelimit: p.Timelimit, NoRetry: p.NoRetry,
+		AfterRetries: p.AfterRetries, Deadline: p.Deadline}
 	return known, t.requirePolicies(op, "calls with their own retries or time limit")
 }
 

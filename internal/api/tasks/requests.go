@@ -95,6 +95,12 @@ func checkOptions(level uint32, r *messages.Request) (err error) {
 	if reason := tree.PolicyProblem(r.Policy); reason != "" {
 		return messages.Errorf(messages.Invalid, opRequest, r.Target, "invalid policy: %s", reason)
 	}
+	if r.Policy.NeedsLevelStalls() && level < messages.LevelStalls {
+		return model.KnowsStalls(level, opRequest, r.Target)
+	}
+	if r.Policy != nil && r.Kind == messages.RequestKind_REQUEST_WORKFLOW {
+		return messages.Errorf(messages.Invalid, opRequest, r.Target, "a workflow cannot have a policy; set it on its steps")
+	}
 	if r.Policy != nil {
 		r.Policy.ProtoReflect().SetUnknown(nil) // unknown fields would be stored
 	}

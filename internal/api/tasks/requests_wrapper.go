@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )
@@ -29,6 +31,9 @@ func unwrap(r *messages.Request) {
 	step := parts[0]
 	if len(parts) != 1 || step.Kind != messages.PartKind_PART_STEP || step.Evaluation != nil || !step.NoInput || step.Policy == nil {
 		return
+	}
+	if r.Policy != nil { // newer options are outside the wrapper, so they do not change its hash
+		proto.Merge(step.Policy, r.Policy)
 	}
 	r.Kind, r.Workflow, r.Target, r.Policy = messages.RequestKind_REQUEST_CALL, nil, step.Name, step.Policy
 	r.Arguments, r.Priority, r.Delay = cmp.Or(step.Arguments, &messages.Arguments{}), cmp.Or(step.Priority, r.Priority), delay

@@ -53,3 +53,17 @@ func TestOptionsOfAChildNeedTheirLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestPolicyBesideAWrapperJoinsItsPolicy(t *testing.T) {
+	r := &messages.Request{Kind: messages.RequestKind_REQUEST_WORKFLOW, Workflow: []byte(`{"run": "a", "retries": 2, "input": false}`),
+		Policy: &messages.StepPolicy{Deadline: proto.Int64(5)}}
+	if err := checkOptions(messages.LevelStalls, r); !errors.Is(err, messages.Invalid) {
+		t.Errorf("a workflow with a policy: %v", err)
+	}
+	if unwrap(r); r.Policy.GetRetries() != 2 || r.Policy.GetDeadline() != 5 || checkOptions(messages.LevelStalls, r) != nil {
+		t.Errorf("got %v", r)
+	}
+	if err := checkOptions(messages.LevelStalls-1, r); !errors.Is(err, messages.Conflict) {
+		t.Errorf("below the level: %v", err)
+	}
+}

@@ -187,6 +187,9 @@ func (t *Service) startFor(ctx context.Context, parent *Requester, document, inp
 	if err := t.compile(root, start); err != nil {
 		return start, err
 	}
+	if level := t.level.Load(); level < messages.LevelStalls && slices.ContainsFunc(start.Parts, func(p *messages.Part) bool { return p.Policy.NeedsLevelStalls() }) {
+		return nil, model.KnowsStalls(level, opWorkflow, root.Name)
+	}
 	args := &messages.Arguments{Positional: [][]byte{document}}
 	if input == nil && root.Data != nil {
 		if input, err = spread.Value(root.Data); err != nil {

@@ -145,6 +145,7 @@ const (
 	PermitFreedOnSuspend Bug = "permit-freed-on-suspend" // a suspended call releases its permit
 	LimitPlaceLeaks      Bug = "limit-place-leaks"       // an attempt on a lost node keeps its place in a shared limit
 	PermitFreedOnAbort   Bug = "permit-freed-on-abort"   // a cancelled call releases its permit while its worker still runs
+	StallFreesKey        Bug = "stall-frees-key"         // a stalled call releases its permit
 	CancelLostOnContinue Bug = "cancel-lost-on-continue" // continue_as_new drops a pending cancellation
 	SeedKeptOnContinue   Bug = "seed-kept-on-continue"   // continue_as_new keeps the seed
 	AnswerCountedTwice   Bug = "answer-counted-twice"    // a repeated answer counts again

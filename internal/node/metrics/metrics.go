@@ -188,7 +188,7 @@ func newNodeFigures(n *ServerParts) *nodeFigures {
 		accepted: counterOf("flow_calls_accepted_total", "Calls that the partition has accepted since it was created. Reported by the leader.", "group"),
 		calls:    gaugeOf("flow_calls", "Calls stored in the partition, by state. Completed calls are removed after their retention period. Reported by the leader.", "group", "state"),
 		dead:     gaugeOf("flow_dead_letters", "Dead letters that are waiting to be retried or dropped. Reported by the partition's leader.", "group"),
-		stalled:  gaugeOf("flow_calls_stalled", "Durable calls that cannot continue until an operator acts. Reported by the leader.", "group"),
+		stalled:  gaugeOf("flow_calls_stalled", "Calls and steps that cannot continue until an operator acts. Reported by the leader.", "group"),
 		ended:    counterOf("flow_calls_ended_total", "Calls that completed while this node led the partition, by final state.", "group", "state"),
 		attempts: counterOf("flow_attempts_started_total", "Attempts that started while this node led the partition.", "group"),
 		repeat:   counterOf("flow_attempts_repeated_total", "Started attempts that repeat an earlier one, after a retry or the loss of a worker or node.", "group"),

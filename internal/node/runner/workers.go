@@ -161,6 +161,9 @@ func (w Workers) ready(m *messages.Manifest, err error) agent.Ready {
 	if err == nil && w.Level != nil {
 		err = cmp.Or(model.KnowsIndexes(w.Level(), m.Functions), model.KnowsLimitsOf(w.Level(), m))
 	}
+	if err == nil && w.Level != nil {
+		err = model.KnowsDeclaredStalls(w.Level(), m)
+	}
 	if err != nil {
 		return agent.Ready{Err: err}
 	}

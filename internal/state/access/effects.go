@@ -44,6 +44,9 @@ func effectsOfNew(o *messages.Object) (needs []Need) {
 		if hasAny(o, processorSchedule...) || hasAny(o, "processor.password", "processor.app", "processor.manage_sockets", "processor.external") {
 			needs = append(needs, on(o.Kind, o.Name, RunTask))
 		}
+		if spec.Processor.GetOnStall() != "" {
+			needs = append(needs, stallNotices(o.Name)...)
+		}
 		needs = slices.Concat(needs, savedSteps(spec.Processor), capacity(nil, spec.Processor))
 	case *messages.Object_Sink:
 		needs = exports()
@@ -62,6 +65,9 @@ func effectsOfUpdate(m *messages.UpdateRequest) (needs []Need) {
 	routes := names(m, "socket.queue", "socket.binding") // the caller could then publish to the socket
 	if enables(socketSchedule) || enables(processorSchedule) || resumes || routes || names(m, "processor.password") {
 		needs = append(needs, on(m.Kind, m.Name, RunTask))
+	}
+	if enables([]string{"processor.on_stall"}) {
+		needs = append(needs, stallNotices(m.Name)...)
 	}
 	if names(m, "processor.overrides") {
 		needs = append(needs, savedSteps(m.Object.GetProcessor())...)
@@ -130,6 +136,11 @@ func savedSteps(p *messages.Processor) (needs []Need) {
 		needs = append(needs, onSteps(o.Code, RunTask)...)
 	}
 	return needs
+}
+
+// stallNotices returns the needs of on_stall, which runs a task with the errors of all the processor's sockets.
+func stallNotices(processor string) []Need {
+	return []Need{on(messages.Kind_KIND_PROCESSOR, processor, RunTask), on(messages.Kind_KIND_PROCESSOR, processor, readSocket)}
 }
 
 // exports returns the needs of directing a sink. A sink can receive the results of any socket, and

@@ -279,7 +279,7 @@ func (c *change) followDeclaration(there *messages.Object, before, spec *message
 		if field == runAheadField && !knowsRunAhead(c) || field == aloneField && !knowsNodeConcurrency(c) || field == callsPausedField {
 			continue
 		}
-		if field == sharedLimitField && !hasSharedLimits(c) {
+		if field == sharedLimitField && !hasSharedLimits(c) || slices.Contains(stallFields, field) && !hasStalls(c) {
 			continue
 		}
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {

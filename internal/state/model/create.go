@@ -160,6 +160,7 @@ func (c *change) configure(o *messages.Object) {
 	switch o.Kind {
 	case messages.Kind_KIND_SOCKET:
 		c.configureSocket(o)
+		linkStallSocket(c, o)
 		c.shareExpiry(o)
 		c.regrouped(o)
 		c.bind(o)

@@ -97,7 +97,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	}
 	for _, socket := range all(c, messages.Kind_KIND_SOCKET) {
 		if UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || keepBytes(c, socket.GetSocket()) != 0 || // stored and ignored until now
-			socket.GetSocket().Alone && m.Level >= messages.LevelConcurrency ||
+			socket.GetSocket().Alone && m.Level >= messages.LevelConcurrency || UsesStalls(socket) && hasStalls(c) ||
 			m.Level >= messages.LevelRollouts && load(c, messages.Kind_KIND_TASK, socket.GetSocket().Task).GetTask().GetRetired() {
 			c.configureSocket(socket)
 		}

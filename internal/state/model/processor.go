@@ -41,7 +41,7 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	if refusal := cmp.Or(c.checkWaitForCode(op, o), c.checkReserved(op, o)); refusal != nil {
 		return refusal
 	}
-	if refusal := c.checkLostAfter(op, o); refusal != nil {
+	if refusal := cmp.Or(c.checkLostAfter(op, o), checkStallSettings(c, op, o)); refusal != nil {
 		return refusal
 	}
 	if refusal := c.checkRequestedPartition(op, o); refusal != nil {
@@ -183,6 +183,9 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 		Processor: o.Id, Name: o.Name, Commit: p.ResolvedCommit, Status: o.RequestedStatus, Message: o.Message,
 		Retries: p.Retries, Retrydelay: p.Retrydelay, Timelimit: p.Timelimit, Ratelimit: p.Ratelimit,
 		BuiltinEcho: p.BuiltinEcho, Module: p.Module, NoRetry: p.NoRetry, Canary: routeOf(c, o),
+	}
+	if UsesStalls(o) && hasStalls(c) {
+		configuration.AfterRetries, configuration.Deadline, configuration.OnStall = p.AfterRetries, p.Deadline, stallSocket(c, o)
 	}
 	if Lends(c) {
 		configuration.Concurrency = p.Concurrency

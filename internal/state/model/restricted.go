@@ -36,6 +36,7 @@ func KnowsPoolLimits(view kv.View, op, subject string) *messages.Error {
 // harmlessSettings lists the socket fields that code in a restricted pool may declare. They affect only
 // how the socket's own calls run. All other fields, including new ones, are ignored.
 var harmlessSettings = strings.Fields("shared_limit processor queue task function kind description wait ordered retries retrydelay no_retry timelimit " +
+	"after_retries deadline " +
 	"ratelimit correlate overflow gate_timeout keep_age keep_calls keep_bytes dead_age dead_calls per key_concurrency key_rate max_waiting " +
 	"busy debounce max_wait cache expire run_ahead alone")
 
@@ -61,6 +62,9 @@ func (c *change) restrictManifest(processor *messages.Object, reported *messages
 		}
 		s.Socket.RunAhead = s.Socket.RunAhead && knowsRunAhead(c) // older replicas drop unknown fields
 		s.Socket.Alone = s.Socket.Alone && knowsNodeConcurrency(c)
+		if !hasStalls(c) {
+			s.Socket.AfterRetries, s.Socket.Deadline = "", nil
+		}
 		s.Socket.CallsPaused, s.Socket.Expected = false, false
 		if fields := restoreSettings(s.Socket, declared[name]); len(fields) > 0 {
 			ignored = append(ignored, fmt.Sprintf("ignored these settings of socket %.100s: %s; set them with `flowcli update socket`", name, strings.Join(fields, ", ")))

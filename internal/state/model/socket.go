@@ -1,6 +1,8 @@
 package model
 
 import (
+	"cmp"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -59,7 +61,7 @@ func (c *change) checkSocket(op string, o *messages.Object) *messages.Error {
 	if refusal := c.checkSocketQueue(op, o, queue); refusal != nil {
 		return refusal
 	}
-	if refusal := c.checkMailbox(op, o); refusal != nil {
+	if refusal := cmp.Or(c.checkMailbox(op, o), checkStallSettings(c, op, o)); refusal != nil {
 		return refusal
 	}
 	if refusal := checkSchedule(op, o); refusal != nil {
@@ -140,6 +142,9 @@ func socketConfiguration(view kv.View, w func() *wires, o *messages.Object, q *m
 		m.Queue, m.QueuePartition = s.Queue, q.Partition
 	}
 	m.Paused = s.CallsPaused && FeatureLevel(view) >= messages.LevelSocketPause || IsExpected(view, o)
+	if socketUsesStalls(s) && hasStalls(view) {
+		m.AfterRetries, m.Deadline = s.AfterRetries, s.Deadline
+	}
 	configureMailbox(view, s, m)
 	m.Schedule, m.Sinks = scheduleOf(view, o), sinksOf(view, o.Name)
 	if refers(view, reference{o.Kind, o.Id}, messages.Kind_KIND_PLUG) {

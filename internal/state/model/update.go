@@ -53,7 +53,7 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 	if refusal := c.updateConcurrency(op, o, fresh, m.Fields); refusal != nil {
 		return refusal
 	}
-	if refusal := c.checkPlacing(op, fresh, m.Fields); refusal != nil {
+	if refusal := cmp.Or(c.checkPlacing(op, fresh, m.Fields), checkStallUpdate(c, op, o, fresh, m.Fields)); refusal != nil {
 		return refusal
 	}
 	if refusal := c.checkUpdate(op, fresh, m); refusal != nil {

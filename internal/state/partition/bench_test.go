@@ -119,6 +119,26 @@ func BenchmarkDroppedCall(b *testing.B) {
 	benchRow(b, m)
 }
 
+// BenchmarkDeadline measures calls without and with a deadline, alone and in rows.
+func BenchmarkDeadline(b *testing.B) {
+	for _, millis := range []int64{0, 3_600_000} {
+		open := func(b *testing.B, pack int) *bench {
+			m := newBench(b, pack)
+			m.step.Partition.Level = messages.LevelStalls
+			m.apply(&messages.ConfigureProcessor{Processor: "0193a1b2-c3d4-7abc-9def-0123456789ab", Name: "proc", Commit: "c1", Status: "running", Deadline: millis})
+			return m
+		}
+		b.Run(fmt.Sprint("rows/deadline=", millis), func(b *testing.B) { benchRow(b, open(b, 64)) })
+		b.Run(fmt.Sprint("alone/deadline=", millis), func(b *testing.B) {
+			m := open(b, 1)
+			m.grant(8, 2)
+			for i := range b.N {
+				m.complete(m.enqueue(i)[0])
+			}
+		})
+	}
+}
+
 func benchRow(b *testing.B, m *bench) {
 	started := m.grant(2, 16)
 	for i := range 1000 {

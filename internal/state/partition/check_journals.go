@@ -151,7 +151,7 @@ func (c *check) steps(heads map[uint64]*journal.Head) {
 	for _, rec := range c.list {
 		isStep := rec.Step.GetClosure() != nil
 		c.that(isStep == rec.Kind.IsStep() && isStep == (rec.Socket == messages.StepSocket(messages.OwnerSocket(rec.Socket))), "call %s is only partly a step", rec.ID())
-		if rec.Held != messages.Hold_HOLD_STALLED {
+		if rec.Held != messages.Hold_HOLD_STALLED || rec.Stalled != "" {
 			continue
 		}
 		place, _ := call.Find(c.view, messages.CallIDFrom(rec.Parent))
@@ -167,6 +167,8 @@ func (c *check) stalls() {
 	bySocket := map[string]int64{}
 	for _, rec := range c.list {
 		if rec.Stalled != "" {
+			c.that(rec.Kind.Durable() || rec.Held == messages.Hold_HOLD_STALLED && rec.LastError != nil && rec.Permit == rec.Keyed(),
+				"call %s is stalled, but lacks its hold, its error or its key", rec.ID())
 			seqs = append(seqs, rec.Seq)
 			bySocket[rec.Socket]++
 		}

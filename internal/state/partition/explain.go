@@ -72,6 +72,7 @@ func Explain(view kv.View, id messages.CallID, now int64) (*messages.Explanation
 	if why.Cause == Suspended || why.Cause == keyed.AtLimit {
 		w.explainDeadlock(rec, why)
 	}
+	w.nameStall(rec, why)
 	why.Id, why.Socket, why.State = id.String(), rec.Name, rec.State.String()
 	if why.Cause != Ended && (rec.Socket == messages.WorkflowSocket || rec.Answered() || rec.Held == messages.Hold_HOLD_SUSPENDED) {
 		why.State = messages.CallState_RUNNING.String() // it is queued only so that no slot is expected of it

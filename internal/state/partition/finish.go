@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
 )
 
@@ -16,6 +17,11 @@ func finish(ctx *apply.Context) {
 		return
 	}
 	advance(ctx)
+	if ctx.HasOverdue() { // a Tick could come after the next lease
+		ctx.FlushCoalesced()
+		fireDue(ctx, timer.Deadlines)
+		advance(ctx)
+	}
 	retention.SweepAfterEnds(ctx)
 	for more := true; more; more = removeEmpty(ctx) || resumeDeferred(ctx) {
 		for ctx.UpdateExemptions(); len(ctx.Ready) > 0; ctx.UpdateExemptions() {

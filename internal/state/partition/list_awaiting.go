@@ -18,7 +18,7 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 	var places []uint64
 	switch {
 	case q.Stalled:
-		places = journal.Stalled(view, socketNumbers(view, q))
+		places = stalledCalls(view, q)
 	case q.Durable:
 		places = journal.Awaiting(view, socketNumbers(view, q))
 		if q.Approvals {

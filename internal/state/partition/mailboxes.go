@@ -96,6 +96,9 @@ func (w *waits) held(rec *call.Record) *messages.Explanation {
 		why.Until = rec.NotBefore
 		return because(why, Delayed, "delayed until %s, due in %s", apply.TimeText(rec.NotBefore), apply.DurationText(rec.NotBefore-w.now))
 	case messages.Hold_HOLD_STALLED:
+		if rec.Stalled != "" {
+			return because(why, Stalled, "stalled: %s", rec.Stalled)
+		}
 		why.Behind = messages.CallIDFrom(rec.Parent).String()
 		return because(why, Stalled, "the durable function cannot be replayed; this step waits until call %s is resumed or upgraded", why.Behind)
 	case messages.Hold_HOLD_ASK:

@@ -112,7 +112,11 @@ func QueryPins(view kv.View, q *messages.PinsQuery) []*messages.Pin {
 		}
 	}
 	for _, seq := range journal.Stalled(view, own) {
-		commit := journal.MustLoad(view, seq).Pin
+		h, ok := journal.Load(view, seq)
+		if !ok { // the call is not durable
+			continue
+		}
+		commit := h.Pin
 		if i := slices.IndexFunc(pins, func(pin *messages.Pin) bool { return pin.Code.Commit == commit }); i >= 0 {
 			pins[i].Stalled++
 		}

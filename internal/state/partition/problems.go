@@ -4,7 +4,6 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
-	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -31,16 +30,23 @@ func Problems(view kv.View, now int64) (all []*messages.SocketActivity) {
 // addProblems adds the stalled and retrying calls of a socket and of its steps.
 func addProblems(view kv.View, k *socket.Socket, a *messages.SocketActivity, now int64) {
 	addRetries(view, k, a, now)
+	a.Stalled = stalledCount(view, k)
 	if k.Suspended == 0 {
 		return
 	}
-	a.Stalled = journal.StalledCount(view, k.Number)
-	if steps, ok := socket.Load(view, messages.StepSocket(socket.ID(view, k.Number)), nil); ok {
+	if steps, ok := stepsOf(view, k.Number); ok {
 		addRetries(view, steps, a, now)
 	}
 }
 
 func addRetries(view kv.View, k *socket.Socket, a *messages.SocketActivity, now int64) {
+	if k.Counts.Queued+k.Counts.Running == 0 {
+		return
+	}
+	if seq := k.OldestSnoozing(view); seq != 0 {
+		rec := call.At(view, call.Place{Seq: seq})
+		a.SnoozingCall, a.Snoozes = rec.Id, rec.Snoozes
+	}
 	if k.Retrying == 0 {
 		return
 	}

@@ -142,9 +142,7 @@ func Count(view kv.View, socketID string) *messages.Stats {
 	stats := k.Counts.Stats()
 	stats.Waiting, stats.Delayed, stats.Suspended = int64(k.Gate.Total()), int64(k.Delayed), int64(k.Suspended)
 	stats.RetainedBytes = int64(k.RetainedBytes)
-	if k.Suspended > 0 {
-		stats.Stalled = journal.StalledCount(view, k.Number)
-	}
+	stats.Stalled = stalledCount(view, k)
 	return stats
 }
 
@@ -198,7 +196,7 @@ func SocketHeld(view kv.View, socketID string) (held int64, there bool) {
 // left over, and a Tick is due at once.
 func NextTimer(view kv.View) (micros int64, ok bool) {
 	p := apply.LoadPartition(view)
-	micros = min(p.Wake, p.WakeDeferred)
+	micros = min(p.Wake, p.WakeDeferred, p.WakeDeadlines)
 	return micros, micros != timer.Never
 }
 

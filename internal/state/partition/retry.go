@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
@@ -12,7 +13,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// retryNow ends the retry delay of a call. For a durable call, it does so for the steps among its oldest
+// retryNow ends the retry delay or the stall of a call. For a durable call, it does so for the steps among its oldest
 // open children, because the list of a socket's calls does not include steps.
 func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(m.Call)
@@ -20,12 +21,16 @@ func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messa
 	if !ok {
 		return nil, retention.Missing(ctx.Tx, "retry", id)
 	}
-	note := strings.TrimSpace("the retry delay was skipped " + workflows.By(m.By))
-	retried := calls.RetryNow(ctx, call.At(ctx.Tx, place), note)
+	retry, note := calls.RetryNow, "the retry delay was skipped "
+	if m.Stalled && ctx.Partition.Level >= messages.LevelStalls {
+		retry, note = retryStalled, "the call was retried "
+	}
+	note = strings.TrimSpace(note + workflows.By(m.By))
+	retried := retry(ctx, call.At(ctx.Tx, place), note)
 	if h, ok := journal.Load(ctx.Tx, place.Seq); ok {
 		for _, child := range h.Children(ctx.Tx, 0, apply.MaxWork) {
 			if at, ok := call.Find(ctx.Tx, child.ID); ok {
-				if step := call.At(ctx.Tx, at); step.Kind.IsStep() && calls.RetryNow(ctx, step, note) {
+				if step := call.At(ctx.Tx, at); step.Kind.IsStep() && retry(ctx, step, note) {
 					retried = true
 				}
 			}
@@ -35,4 +40,8 @@ func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messa
 		return ctx.Unchanged(&messages.Reply{}), nil
 	}
 	return calls.CallReply(&messages.Call{Id: m.Call}), nil
+}
+
+func retryStalled(ctx *apply.Context, rec *call.Record, note string) bool {
+	return calls.RetryStalled(ctx, rec, note) || durable.RetryStalled(ctx, rec, note)
 }

@@ -23,7 +23,7 @@ import (
 // NextTimer says so.
 func tick(ctx *apply.Context, t *messages.Tick) *messages.Reply {
 	reply := &messages.Reply{}
-	if min(ctx.Partition.Wake, ctx.Partition.WakeDeferred) > ctx.Now {
+	if min(ctx.Partition.Wake, ctx.Partition.WakeDeferred) > ctx.Now && !ctx.HasOverdue() { // finish fires deadlines
 		return ctx.Unchanged(reply)
 	}
 	ctx.Wall = cmp.Or(t.Wall, ctx.Now)
@@ -69,6 +69,10 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		calls.Expire(ctx, call.Place{Seq: t.Number()})
 	case timer.ExpireBlock:
 		return calls.ExpireBlock(ctx, t.Number(), budget)
+	case timer.CallDeadline:
+		calls.DeadlinePassed(ctx, t.Number())
+	case timer.BlockDeadline:
+		return calls.BlockDeadlinePassed(ctx, t, budget)
 	case timer.Drain:
 		return calls.Drain(ctx, ctx.SocketByNumber(uint32(t.Number())), t.From(), budget)
 	case timer.Dispatch:

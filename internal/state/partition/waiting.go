@@ -138,6 +138,9 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	}
 	if rec.RetryAt != 0 {
 		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1
+		if rec.SnoozedIn(rec.Attempt) {
+			return because(why, Snoozed, "snoozed; continues in %s", apply.DurationText(rec.RetryAt-w.now))
+		}
 		return because(why, Retry, "retry in %s", apply.DurationText(rec.RetryAt-w.now))
 	}
 	if w.inDiskHold() {

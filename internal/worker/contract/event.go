@@ -68,6 +68,7 @@ type Done struct {
 	Result  []byte                 // JSON text, with OK
 	Tree    []byte                 // JSON text in place of a result: the workflow that the function answered with
 	Failure *messages.Failure      // with EXCEPTION and BAD_RESULT, and of an interrupted attempt
+	Snooze  *messages.Snooze       // with EXCEPTION, if the function has snoozed
 	Log     []byte                 // what the function printed, at most messages.MaxLog bytes
 	Routed  []*messages.NamedValue // what the function put into its argument plugs, sorted; none: nothing
 	Output  []byte                 // JSON object that the function put into its argument output; nil: none

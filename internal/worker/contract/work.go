@@ -19,7 +19,7 @@ type Work struct {
 	Tracking  messages.CallID
 	Trace     string // its place in a trace, as TRACEPARENT and, after a NUL, an optional TRACESTATE; empty: it is not traced
 
-	Tries, Crashes, Lost, MaxRetries uint32 // as in messages.Start
+	Tries, Crashes, Lost, Snoozes, MaxRetries uint32 // as in messages.Start
 
 	Kind       messages.FunctionKind
 	ActorID    string              // of a method

@@ -114,12 +114,13 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 	}
 	section("Waiting", c.Say(call.WaitReason(), call.Waiting))
 	section("Progress", progressText(call.Progress))
-	if call.Failures() > 0 || !c.HumanReadable() {
+	if call.Failures()+call.Snoozes > 0 || !c.HumanReadable() {
 		section("Attempts", view.AttemptsText(c.Say, call))
 	}
 	section("Parents", strings.Join(call.Parents, "\n"))
 	section("Part of call", call.Joined)
 	section("Policy", view.CallPolicyText(call.Policy))
+	section("Deadline", view.Clock(call.DeadlineAt))
 	section("Mailbox key", call.MailboxKey)
 	section("Shared limit", call.SharedLimit)
 	section("Limit key", call.LimitKey)
@@ -135,6 +136,9 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 	}
 	if parts.Result && call.Output != nil {
 		section("Output", call.GetOutput())
+	}
+	if call.LastError != nil {
+		section("Last error", view.FailureText(call.LastError))
 	}
 	if call.Error != nil {
 		section("Error", view.FailureText(call.Error))

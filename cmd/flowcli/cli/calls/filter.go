@@ -23,6 +23,7 @@ const MaxConcurrentRequests = 16
 // Filter holds the filter flags shared by all commands that act on many calls.
 type Filter struct {
 	Unfinished     bool
+	Stalled        bool
 	Tracking, Task string
 	Socket         string
 	States         []string
@@ -61,16 +62,16 @@ func (f *Filter) DefineTag(cmd *cobra.Command) {
 }
 
 func (f *Filter) given() bool {
-	return f.Search.given() || f.since.Text != "" || f.Unfinished || f.Tracking != "" || f.Task != "" || f.Socket != "" || len(f.States)+len(f.tags.Items) > 0
+	return f.Search.given() || f.since.Text != "" || f.Unfinished || f.Stalled || f.Tracking != "" || f.Task != "" || f.Socket != "" || len(f.States)+len(f.tags.Items) > 0
 }
 
 // request builds a query for the matching calls, with the maximum page size.
 func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error) {
 	request := &messages.ListCallsRequest{
 		Socket: command.ObjectName(f.Socket), Tracking: f.Tracking, States: f.States, Unfinished: f.Unfinished, Since: f.since.Micros(), Rows: messages.MaxPageRows,
-		Tags: f.tags.Items,
+		Tags: f.tags.Items, Stalled: f.Stalled,
 	}
-	if len(request.Tags) > 0 && f.Search.given() {
+	if len(request.Tags) > 0 && f.Search.given() && !f.Stalled {
 		return nil, messages.Errorf(messages.Invalid, "list calls", "", "--tag cannot be used with --text, --type or --until")
 	}
 	var err error
@@ -84,7 +85,7 @@ func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error
 		}
 		request.Socket = socket
 	}
-	if f.Search.given() {
+	if f.Search.given() || f.Stalled && (request.Since != 0 || len(f.States) > 0) {
 		return &Query{request, &f.Search}, nil
 	}
 	return &Query{request, nil}, nil
@@ -162,7 +163,11 @@ func TakesFilters(c *cli.CLI, cmd *cobra.Command, many func(cmd *cobra.Command, 
 	alone := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.Socket = cmd.Flag("socket").Value.String()
+		f.Stalled, _ = cmd.Flags().GetBool("stalled") // only some commands have it
 		named := len(args) > 0 || cmd.Flag("id").Changed
+		if cmd.Annotations[OnlyStalled] != "" && f.given() {
+			f.Stalled = true
+		}
 		others := slices.ContainsFunc([]string{"unfinished", "tracking", "task", "state", "since", "text", "type", "until", "tag"}, func(name string) bool { return cmd.Flag(name).Changed })
 		switch {
 		case named && others:

@@ -44,6 +44,9 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	if wanted.Search == nil {
 		return ForEachPage(ctx, net, wanted.ListCallsRequest, see)
 	}
+	if wanted.Stalled {
+		return forEachStalled(ctx, net, wanted, see)
+	}
 	list, looked := wanted.ListCallsRequest, int64(0)
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,
 		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows}

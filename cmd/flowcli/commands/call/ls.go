@@ -148,6 +148,7 @@ flowcli ls calls --text "order 17" --since 2026-01-31`,
 	flags.StringVar(&f.Socket, "socket", "", "filter by socket")
 	f.DefineSince(cmd)
 	f.DefineTag(cmd)
+	flags.BoolVar(&f.Stalled, "stalled", false, "select only calls and steps that have stalled")
 	f.Search.Define(cmd)
 	flags.StringSliceVar(&f.States, "state", nil, "filter by state")
 	for long, short := range map[string]string{"page": "p", "rows": "r", "unfinished": "u", "ascend": "a", "id": "i", "tracking": "t", "task": "tk", "socket": "s"} {

@@ -23,7 +23,9 @@ runs again with its original arguments.
 
 With --state queued and other filters, no call is rerun. Instead, the calls and steps that are
 waiting for a retry become due now, and the IDs of the calls are printed. This adds no
-attempt. Rate limits still apply, and delayed calls stay delayed.`
+attempt. Rate limits still apply, and delayed calls stay delayed.
+
+With --stalled, stalled calls and steps continue under their own IDs, with all their retries.`
 	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait\nflowcli rerun -s shop.notify --state queued"
 	rerunWorkflow := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -41,6 +43,9 @@ attempt. Rate limits still apply, and delayed calls stay delayed.`
 		call, err := net.GetCall(cmd.Context(), id, false)
 		if err != nil {
 			return err
+		}
+		if call.Stalled != "" && !call.Kind.Durable() {
+			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "the call has stalled, and has not failed").WithHint("to continue it, run: flowcli retry --stalled %s", id)
 		}
 		if call.IsWorkflow || call.Workflow != "" || call.Kind.Durable() {
 			return rerunWorkflow(cmd, []string{id})

@@ -22,7 +22,7 @@ import (
 func NewTask(c *cli.CLI) *cobra.Command {
 	cmd := command.Group("task", "Run tasks and manage their calls",
 		"Run tasks through their sockets, and inspect or cancel their calls.",
-		newTaskRun(c), newTaskResult(c), newTaskShow(c), newTaskLogs(c), newTaskCancel(c), newTaskCode(c))
+		newTaskRun(c), newTaskResult(c), newTaskShow(c), newTaskLogs(c), newTaskCancel(c), newTaskResolve(c), newTaskCode(c))
 	argv.Guess(cmd, "did you mean flowcli task cancel?", "stop", "kill", "abort")
 	argv.Guess(cmd, "to wait for a call, run: flowcli task result ID", "wait")
 	argv.Guess(cmd, "did you mean flowcli rerun?", "rerun", "retry")

@@ -158,17 +158,6 @@ func Examine(ctx context.Context, say view.Wording, network *client.Client) ([]F
 	return append(findings, Finding{"failed calls", OK, say("none", "none is left"), ""}), work, nil
 }
 
-// examineStalled reports stalled durable calls, if there are any.
-func examineStalled(ctx context.Context, net *client.Client) []Finding {
-	stalled, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}) // other checks report errors
-	if len(stalled.GetCalls()) == 0 || stalled.Calls[0].Stalled == "" {
-		return nil
-	}
-	first := stalled.Calls[0]
-	return []Finding{{"stalled calls", Warn, fmt.Sprintf("%s cannot continue; %s: %s", view.Counted(max(stalled.Total, 1), "durable call"), first.Socket, first.Stalled),
-		"list them with flowcli workflow ls --stalled"}}
-}
-
 // hasLocalNode reports whether a node runs on this machine.
 func hasLocalNode(c *cli.CLI) bool {
 	live, err := c.LocalNodes()

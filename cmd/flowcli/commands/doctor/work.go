@@ -46,6 +46,7 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 		w.Warnings = append(w.Warnings, Finding{"other sockets", Warn, fmt.Sprintf("warnings that are not listed: %d", n), ""})
 	}
 	w.Warnings = append(w.Warnings, examineStalled(ctx, net)...)
+	w.Warnings = append(w.Warnings, examineStallNotices(ctx, net)...)
 	w.Warnings = append(w.Warnings, examineIndexes(ctx, net)...)
 	report, _ := net.Demand(ctx)
 	w.Warnings = append(w.Warnings, examineDemand(report)...)
@@ -104,6 +105,8 @@ func fixOf(w *messages.SocketWarning) string {
 		return "flowcli socket resume " + w.Socket
 	case messages.WarningExpected:
 		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
+	case messages.WarningSnoozing:
+		return "give the function a deadline, or run: flowcli call cancel " + w.Call
 	case messages.WarningNodeLoss:
 		return "if it is the cause, run: flowcli call cancel " + w.Call
 	}

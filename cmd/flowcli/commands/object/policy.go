@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -26,6 +27,10 @@ func policy(ctx context.Context, c *cli.CLI, o *messages.Object) error {
 	case messages.Kind_KIND_PROCESSOR:
 		p := o.GetProcessor()
 		lines = policyLines(c.Say, int64(p.Retries), p.Retrydelay, p.Timelimit, p.NoRetry)
+		lines = append(lines, view.StallPolicyLines(p.AfterRetries, p.Deadline)...)
+		if p.OnStall != "" {
+			lines = append(lines, "On stall: "+p.OnStall)
+		}
 		if p.Ratelimit != "" {
 			lines = append(lines, "Rate limit: "+p.Ratelimit)
 		}
@@ -74,6 +79,11 @@ func socketPolicy(say view.Wording, s *messages.Socket, processor *messages.Obje
 		lines = append(lines, "Order: one call at a time")
 	}
 	lines = append(lines, policyLines(say, retries, delay, limit, append(append([]string(nil), s.NoRetry...), p.GetNoRetry()...))...)
+	deadline := p.GetDeadline()
+	if s.Deadline != nil {
+		deadline = *s.Deadline
+	}
+	lines = append(lines, view.StallPolicyLines(cmp.Or(s.AfterRetries, p.GetAfterRetries()), deadline)...)
 	if s.Ratelimit != "" {
 		lines = append(lines, "Rate limit: "+s.Ratelimit)
 	}

@@ -56,7 +56,8 @@ no ID, switch all unfinished calls of the socket, and print their IDs.
 
 A durable call stays on the code that it started with. This command replays the call's
 recorded history on the current code. If the current code makes the same requests as the old
-code did, the call continues on the current code, even if it was stalled.
+code did, the call continues on the current code, even if it was stalled. Its stalled steps
+and child calls then get one more attempt, on that code.
 Otherwise nothing changes, and the error names the difference.
 
 --from also rewinds each call to where it first called a socket or ran a step, and repeats

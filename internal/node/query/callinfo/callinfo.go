@@ -32,6 +32,7 @@ func Info(c *messages.Call) *messages.CallInfo {
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost
+	info.Snoozes, info.DeadlineAt, info.LastError = c.Snoozes, c.DeadlineAt, c.LastError
 	info.Error, info.Events, info.Arguments, info.Log = c.Error, c.Events, exportArguments(c.Arguments, id), messages.LogText(c.Log)
 	info.Commit, info.Node, info.Priority, info.Tags = c.Commit, c.Node, c.Priority, c.AllTags()
 	info.RunTags, info.SetTags = c.RunTags.GetPairs(), c.SetTags

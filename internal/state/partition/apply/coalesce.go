@@ -58,6 +58,7 @@ func (ctx *Context) Coalesce(k *socket.Socket, id messages.CallID, e *messages.E
 			Socket: k.ID, Name: k.Config.Name, State: messages.CallState_QUEUED,
 			Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Policy: e.Policy, Tags: e.Tags, RunTags: e.RunTags,
 		}}
+		ctx.ShareDeadline(k, first.Call)
 		first.Note(ctx.Now, call.Received, "")
 		ctx.Coalesced.alike = first.Call
 	}
@@ -88,6 +89,9 @@ func (ctx *Context) FlushCoalesced() {
 	} else {
 		calls.Block = calls.Last
 		ctx.Recent.Calls.PutRow(ctx.Tx, r.alike, &r.Row, r.latest)
+		if r.alike.SharesDeadline {
+			ctx.SetTimer(call.BlockDeadlineTimer(calls.Block, r.alike.DeadlineAt))
+		}
 	}
 	stateindex.AddTags(ctx.Tx, r.alike.AllTags(), seqrange.Range{First: r.alike.Seq, Last: calls.Last, Block: calls.Block})
 	if begun < n {
@@ -102,5 +106,9 @@ func (ctx *Context) putSingle() {
 	rec, arguments := ctx.Coalesced.Only(ctx.Coalesced.alike, ctx.Coalesced.size)
 	call.Remember(ctx.Tx, rec.ID(), rec.Seq)
 	call.PutEncoded(ctx.Tx, rec.Seq, arguments)
+	if rec.SharesDeadline {
+		rec.SharesDeadline = false
+		ctx.SetTimer(rec.DeadlineTimer())
+	}
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }

@@ -44,6 +44,8 @@ type Partition struct {
 	Metrics metric.Store // stored from LevelMetrics on
 
 	DiskHold bool // no attempt starts; stored only while it is true
+
+	WakeDeadlines int64 // like Wake, for timer.Deadlines; not stored if it is timer.Never
 }
 
 // given returns the number of positions allocated.
@@ -53,7 +55,7 @@ func (p *Partition) given() uint64 { return p.Seq + p.Arrivals }
 func LoadPartition(view kv.View) Partition {
 	value, ok := view.Get([]byte(partitionKey))
 	if !ok {
-		return Partition{Wake: timer.Never, WakeDeferred: timer.Never}
+		return Partition{Wake: timer.Never, WakeDeferred: timer.Never, WakeDeadlines: timer.Never}
 	}
 	r := codec.Reader{What: "partition counters", Rest: value}
 	p := Partition{
@@ -71,6 +73,9 @@ func LoadPartition(view kv.View) Partition {
 		p.Metrics = metric.ReadStore(&r)
 	}
 	p.DiskHold = r.More() && r.Flag()
+	if p.WakeDeadlines = timer.Never; r.More() {
+		p.WakeDeadlines = int64(r.Uint())
+	}
 	return p
 }
 
@@ -95,7 +100,9 @@ func (p *Partition) save(tx kv.Tx) {
 	if p.Level >= messages.LevelMetrics {
 		b = p.Metrics.Append(b)
 	}
-	if p.DiskHold { // never below LevelDiskHold
+	if p.WakeDeadlines != timer.Never { // never below LevelStalls
+		b = binary.AppendUvarint(codec.Flag(b, p.DiskHold), uint64(p.WakeDeadlines))
+	} else if p.DiskHold { // never below LevelDiskHold
 		b = codec.Flag(b, true)
 	}
 	tx.Set([]byte(partitionKey), b)
@@ -111,8 +118,11 @@ func (p *Partition) Forgot(id messages.CallID, ended int64) {
 
 // WakeOf returns the time before which no timer of a range is due.
 func (p *Partition) WakeOf(r timer.Range) *int64 {
-	if r == timer.Deferred {
+	switch r {
+	case timer.Deferred:
 		return &p.WakeDeferred
+	case timer.Deadlines:
+		return &p.WakeDeadlines
 	}
 	return &p.Wake
 }

@@ -106,6 +106,7 @@ func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*mes
 func classify(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	rec.Kind = k.Config.Kind
 	rec.SharedLimit = LimitName(k, rec)
+	startDeadline(ctx, k, rec)
 	if rec.Journaled() {
 		ctx.Journals.Accepted(ctx, k, rec)
 	}

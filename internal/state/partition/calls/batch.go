@@ -114,6 +114,11 @@ func acceptBlock(ctx *apply.Context, k *socket.Socket, first messages.CallID, e 
 	}}
 	stateindex.AddTags(ctx.Tx, common.AllTags(), calls)
 	common.Note(ctx.Now, call.Received, "")
+	if k.Plain() && dueAt(ctx, e.Delay, logTimeAt(ctx, e.NotBefore)) == 0 { // otherwise each call gets a record now
+		if ctx.ShareDeadline(k, common.Call); common.SharesDeadline {
+			ctx.SetTimer(call.BlockDeadlineTimer(calls.Block, common.DeadlineAt))
+		}
+	}
 	call.PutBlock(ctx.Tx, common.Call, e.Arguments, expires)
 	if !run.IsZero() {
 		seqrange.Put(ctx.Tx, stateindex.Run(run), calls)

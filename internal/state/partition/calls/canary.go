@@ -30,7 +30,9 @@ func cachedCommit(ctx *apply.Context, k *socket.Socket, rec *call.Record) string
 
 // isFirstAttempt reports whether no attempt of a call has failed or crashed. An attempt that was lost
 // with its node says nothing about the code.
-func isFirstAttempt(rec *call.Record) bool { return rec.Tries == 0 && rec.Crashes == 0 }
+func isFirstAttempt(rec *call.Record) bool {
+	return rec.Tries == 0 && rec.Crashes == 0 && rec.LastError == nil
+}
 
 // countIfCompared calls update if a running canary compares a call's function and commit. The counts are
 // stored if update returns true.
@@ -47,6 +49,9 @@ func countIfCompared(ctx *apply.Context, k *socket.Socket, rec *call.Record, upd
 
 // countStart counts the first lease of a call.
 func countStart(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	if rec.SnoozedIn(rec.Attempt - 1) {
+		countSnooze(ctx, k, rec, 1)
+	}
 	if rec.Attempt != 1 || rec.Kind.IsStep() || ctx.Partition.Level < messages.LevelCanaryEvidence {
 		return
 	}
@@ -79,8 +84,7 @@ func countDuration(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 // it had more time than any call of the new commit.
 func CountForCanary(ctx *apply.Context, k *socket.Socket, rec *call.Record, failed bool) {
 	countIfCompared(ctx, k, rec, func(f *messages.CanaryFunction, canary bool) bool {
-		earlier := f.Since == 0 || slices.ContainsFunc(rec.Events, func(e *messages.Event) bool { return e.Name == call.Prerun && e.Time < f.Since })
-		if rec.Kind.IsStep() || earlier && ctx.Partition.Level >= messages.LevelCanaryEvidence {
+		if rec.Kind.IsStep() || startedEarlier(f, rec) && ctx.Partition.Level >= messages.LevelCanaryEvidence {
 			return false
 		}
 		calls, failures := &f.OldCalls, &f.OldFailures
@@ -92,4 +96,39 @@ func CountForCanary(ctx *apply.Context, k *socket.Socket, rec *call.Record, fail
 		}
 		return true
 	})
+}
+
+// startedEarlier reports whether a call started before the canary's comparison.
+func startedEarlier(f *messages.CanaryFunction, rec *call.Record) bool {
+	return f.Since == 0 || slices.ContainsFunc(rec.Events, func(e *messages.Event) bool { return e.Name == call.Prerun && e.Time < f.Since })
+}
+
+// countSnooze removes a call from the started ones while it snoozes, or adds it again. Otherwise it would
+// look as if it hung.
+func countSnooze(ctx *apply.Context, k *socket.Socket, rec *call.Record, change int64) {
+	countIfCompared(ctx, k, rec, func(f *messages.CanaryFunction, canary bool) bool {
+		if rec.Kind.IsStep() || !isFirstAttempt(rec) || startedEarlier(f, rec) {
+			return false
+		}
+		started := &f.OldStarted
+		if canary {
+			started = &f.NewStarted
+		}
+		*started = uint64(max(0, int64(*started)+change))
+		return true
+	})
+}
+
+// countStalledStep counts a step's stall as that of its durable call, which would otherwise have no
+// outcome. The note keeps that call from being counted again.
+func countStalledStep(ctx *apply.Context, k *socket.Socket, step *call.Record) {
+	if !step.Kind.IsStep() || ctx.Processor(k.Config.Processor).Config.GetCanary().GetShare() == 0 {
+		return
+	}
+	parent, _, ok := ParentOfStep(ctx.Tx, step)
+	if ok && !slices.ContainsFunc(parent.Events, func(e *messages.Event) bool { return e.Name == call.Stalled }) {
+		CountForCanary(ctx, ctx.MustSocket(parent.Socket), parent, true)
+		parent.Note(ctx.Now, call.Stalled, "step "+step.Step.Closure.Name)
+		ctx.Recent.Calls.Put(ctx.Tx, parent)
+	}
 }

@@ -24,7 +24,7 @@ import (
 // Commands lists the commands that enqueue batches and complete calls.
 var Commands = []apply.Command{apply.On(EnqueueBatch), apply.On(Complete), apply.On(CompleteBatch),
 	apply.On(AppendItems), apply.On(ConfigureKey), apply.On(SetState), apply.On(BlockParent), apply.Always(RemoveClass),
-	apply.Always(ConfigureIndexes), apply.On(ImportActors)}
+	apply.Always(ConfigureIndexes), apply.On(ImportActors), apply.On(Resolve)}
 
 // Complete ends an attempt. It has an effect only while the slot holds the lease for that attempt,
 // so a late or duplicate result changes nothing.
@@ -170,6 +170,10 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	keepArtifacts(ctx, rec, c.Artifacts)
 	if took, known := ran(c); known {
 		rec.Started = max(rec.Started, ctx.Now-took.Microseconds()) // the call may have been queued at its slot
+	}
+	if IsSnooze(ctx, c) {
+		snooze(ctx, k, rec, c)
+		return
 	}
 	first := isFirstAttempt(rec)
 	switch c.Outcome {
@@ -318,11 +322,17 @@ func Fail(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Fa
 func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete, f *messages.Failure) {
 	rec.Tries++
 	retries, first := policy(ctx, k, rec)
-	if int64(rec.Tries) > retries || isFinal(ctx, k, rec, f) {
+	exhausted, final := int64(rec.Tries) > retries, isFinal(ctx, k, rec, f)
+	if exhausted && !final && stallsAfterRetries(ctx, k, rec) {
+		Stall(ctx, k, rec, f)
+		return
+	}
+	if exhausted || final {
 		keepSeenEntries(ctx, rec, c.SeenEntries)
 		Fail(ctx, k, rec, f)
 		return
 	}
+	keepLastError(rec, f)
 	ctx.RecordRetry(k, rec.Call)
 	trackFailure(ctx, k, rec)
 	delay := Backoff(first, rec.Tries, c.Jitter)

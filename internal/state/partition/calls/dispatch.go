@@ -19,6 +19,10 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 	if ctx.Partition.DiskHold {
 		return
 	}
+	if ctx.HasOverdue() { // more calls are overdue than one command can stop
+		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
+		return
+	}
 	r := router{ctx: ctx, p: p}
 	if p.Routes() {
 		r.dispatch()

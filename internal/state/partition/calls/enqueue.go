@@ -51,6 +51,7 @@ func Enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *message
 		ctx.CountWaiting(k, size)
 	case direct:
 		rec := Accept(ctx, k, id, e, size)
+		startDeadline(ctx, k, rec)
 		lease(ctx, p, k, rec, e.Arguments)
 		rec.Expires = expiry(ctx, k) // in case the call is requeued before it starts
 		ctx.Recent.Calls.Put(ctx.Tx, rec)
@@ -193,6 +194,7 @@ func Wait(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		admit(ctx, k, rec, nil)
 		return
 	}
+	startDeadline(ctx, k, rec)
 	rec.Expires = expiry(ctx, k)
 	queue(ctx, k, rec)
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)

@@ -109,7 +109,7 @@ func debounce(ctx *apply.Context, k *socket.Socket, key *keyed.Key, rec *call.Re
 	settleKey(ctx, key)
 }
 
-// leaderEnded passes the outcome of a call to its followers. If the call was cancelled, or has no
+// leaderEnded passes the outcome of a call to its followers. If the call was stopped, or has no
 // result because it started the next round of a loop, the newest follower becomes the leader. The
 // caller writes the record.
 func leaderEnded(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
@@ -118,7 +118,7 @@ func leaderEnded(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	case group.Followers == 0:
 		group.Delete(ctx.Tx)
 		rec.Group = 0
-	case rec.State == messages.CallState_CANCELLED || rec.Passed():
+	case rec.Stopped() || rec.Passed():
 		rec.Group = 0
 		promote(ctx, k, group.ID, Load(ctx, group.Newest(ctx.Tx)))
 	default:
@@ -174,7 +174,7 @@ func endFollower(ctx *apply.Context, k *socket.Socket, rec *call.Record, leader 
 // that its key names. The caller settles the key.
 func cacheResult(ctx *apply.Context, key *keyed.Key, rec *call.Record, result []byte) {
 	ttl := rulesOf(ctx, key.ID).GetCache()
-	if ttl <= 0 || rec.Passed() || !strings.HasSuffix(key.Name, cacheSuffix(rec.Commit)) {
+	if ttl <= 0 || rec.Passed() || rec.ResolveKey != "" || !strings.HasSuffix(key.Name, cacheSuffix(rec.Commit)) {
 		return
 	}
 	values.AddNames(ctx, messages.References(result))

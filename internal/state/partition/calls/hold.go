@@ -41,6 +41,8 @@ func unhold(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	case messages.Hold_HOLD_LIMIT:
 		unexpire(ctx, rec)
 		leaveLimit(ctx, k, rec)
+	case messages.Hold_HOLD_STALLED:
+		SetStalled(ctx, k, rec, "")
 	}
 	rec.Held = messages.Hold_HOLD_NONE
 }

@@ -237,7 +237,7 @@ func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processo
 		Socket: k.ID, SocketName: k.Config.Name, Processor: p.ID, Function: k.Config.Function, Commit: rec.Commit,
 		Arguments: args, Timelimit: limit, Tracking: rec.Tracking, Trace: messages.Follows(rec.Trace), BuiltinEcho: p.Config.GetBuiltinEcho(),
 		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former, Kind: rec.Kind, Tags: ordinary, RunTags: inherited,
-		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, MaxRetries: uint32(retries), RunAhead: rec.RunAhead, After: rec.After,
+		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, Snoozes: rec.Snoozes, MaxRetries: uint32(retries), RunAhead: rec.RunAhead, After: rec.After,
 		Canary: former != nil && former.Commit == p.Config.GetCanary().GetCode().GetCommit(),
 	}
 }
@@ -245,7 +245,7 @@ func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processo
 // again says what came of the attempt before the one that was leased last.
 func again(rec *call.Record) messages.Again {
 	switch {
-	case rec.Attempt == 1 || rec.Kind.Durable(): // a further turn is not a repetition
+	case rec.Attempt == 1 || rec.Kind.Durable() || rec.SnoozedIn(rec.Attempt-1): // a further turn is not a repetition
 		return messages.Again_AGAIN_NOT
 	case rec.Events[len(rec.Events)-2].Name == call.Released:
 		return messages.Again_AGAIN_RELEASED

@@ -4,7 +4,6 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
-	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -115,6 +114,7 @@ func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason 
 	if rec.Crashes < messages.MaxCrashes {
 		if !rec.Kind.Durable() { // a durable call can continue for months after a crash
 			trackFailure(ctx, k, rec)
+			keepLastError(rec, call.Bound(&messages.Failure{Type: "crash", Message: note}))
 		}
 		ctx.RecordRetry(k, rec.Call)
 		requeue(ctx, k, rec, call.Retried, note)
@@ -150,15 +150,18 @@ func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 	requeue(ctx, k, rec, call.Lost, note)
 }
 
-// quarantine fails a call that has crashed too many workers or lost too many sessions.
+// quarantine fails or stalls a call that has crashed too many workers or lost too many sessions.
 func quarantine(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
 	if rec.Kind.Durable() {
 		ctx.Journals.Stall(ctx, k, rec, reason)
 		return
 	}
-	rec.Note(ctx.Now, call.Postrun, "quarantined")
-	rec.Error = call.Bound(&messages.Failure{Type: "quarantined", Message: reason})
-	Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+	f := call.Bound(&messages.Failure{Type: "quarantined", Message: reason})
+	if stallsAfterRetries(ctx, k, rec) && !isFinal(ctx, k, rec, f) {
+		Stall(ctx, k, rec, f)
+		return
+	}
+	Fail(ctx, k, rec, f)
 }
 
 // abortEnded does what Terminate postponed until the worker of a cancelled call had stopped.

@@ -49,6 +49,9 @@ func ForgetCrashes(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 
 // trackEnd records for a socket's health that a call has ended.
 func trackEnd(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	if rec.Snoozes > messages.ManySnoozes {
+		k.RemoveSnoozing(ctx.Tx, rec.Seq)
+	}
 	if k.Retrying > 0 {
 		k.RemoveRetrying(ctx.Tx, rec.Seq)
 	}

@@ -25,7 +25,7 @@ func canChain(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec 
 	if !k.Config.RunAhead || ctx.Partition.Level < messages.LevelRunAhead || rec.Kind != method || k.Config.Kind != method {
 		return false
 	}
-	if rec.Reminder || rec.Tries+rec.Crashes+rec.Lost > 0 || rec.Attempt >= maxChainedAttempts {
+	if rec.Reminder || rec.Tries+rec.Crashes+rec.Lost+rec.Snoozes+rec.Stalls > 0 || rec.Attempt >= maxChainedAttempts {
 		return false
 	}
 	pinned := rec.Step.GetCommit() // other code runs in another worker

@@ -74,8 +74,8 @@ func LeaseClaimed(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *slo
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
-// HoldStep holds a step that is RUNNING without a lease until ReleaseStep, and writes its record.
-func HoldStep(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+// HoldStalled holds a call that is RUNNING without a lease, and writes its record.
+func HoldStalled(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	ctx.Leave(k, rec.State, rec.Size)
 	rec.State, rec.Session, rec.Slot, rec.Started = messages.CallState_QUEUED, "", "", 0
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
@@ -84,10 +84,10 @@ func HoldStep(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
-// ReleaseStep queues a step that HoldStep has held. It does nothing to any other call.
+// ReleaseStep queues a step that is held because its parent has stalled. It does nothing to any other call.
 func ReleaseStep(ctx *apply.Context, seq uint64) {
 	rec := Load(ctx, seq)
-	if rec.Held != messages.Hold_HOLD_STALLED {
+	if rec.Held != messages.Hold_HOLD_STALLED || IsStalled(rec) {
 		return
 	}
 	k := ctx.MustSocket(rec.Socket)

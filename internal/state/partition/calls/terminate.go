@@ -30,13 +30,14 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
 	}
 	rec.State, rec.Finished, rec.Lastupdated = state, ctx.Now, ctx.Now
-	rec.Session, rec.Slot, rec.RetryAt = "", "", 0
+	rec.Session, rec.Slot, rec.RetryAt, rec.LastError = "", "", 0, nil
 	rec.HasOutput = len(e.Output) > 0
 	given := messages.References(e.Result, e.Output)
 	rec.Large = rec.Large || len(given) > 0
 	ctx.Enter(k, state, rec.Size)
 	ctx.RecordEnd(k, rec.Call)
 	trackEnd(ctx, k, rec)
+	dropDeadline(ctx, rec)
 	k.Ended.Add(ctx.Tx, stateindex.Of(state), rec.Seq)
 	retention.CallEnded(ctx, k, rec)
 	if state == messages.CallState_FINISHED {

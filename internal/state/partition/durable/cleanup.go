@@ -2,6 +2,7 @@ package durable
 
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
@@ -48,7 +49,7 @@ func closeJournal(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *jou
 	}
 	setDeadline(ctx, h, 0)
 	setWaits(ctx, h, nil)
-	setStalled(ctx, k, rec, "")
+	calls.SetStalled(ctx, k, rec, "")
 	unpin(ctx, k, h.Pin)
 	unpin(ctx, k, h.Trial)
 	if h.Upgrading {

@@ -30,6 +30,10 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 		return
 	}
 	call.AppendLog(ctx.Tx, rec, c.Log)
+	if calls.IsSnooze(ctx, c) {
+		stall(ctx, k, rec, h, "Snooze cannot be used in a durable function; use sleep, or snooze in a step")
+		return
+	}
 	if reason := cmp.Or(stallReason(h, c), undeclaredLimit(ctx, k, c.Changes)); reason != "" {
 		stall(ctx, k, rec, h, reason)
 		return
@@ -134,7 +138,7 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 			h.Version = c.Version
 		}
 	}
-	setStalled(ctx, k, rec, "")
+	calls.SetStalled(ctx, k, rec, "")
 	if !plant.On(plant.CrashesAccumulate) {
 		calls.ForgetCrashes(ctx, k, rec)
 	}
@@ -168,15 +172,28 @@ func adoptTrial(ctx *apply.Context, k *socket.Socket, h *journal.Head) {
 	unpin(ctx, k, h.Pin)
 	h.Pin, h.Trial, h.Upgrading, h.Runtime = h.Trial, "", false, ""
 	h.RelaxDeadline(ctx.Tx)
+	resumeChildren(ctx, h)
 }
 
 // finish ends a call with the outcome that its function chose. Its open children keep running.
 func finish(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Complete, changes *messages.Changes) {
 	orphanUnseen(ctx, h, changes.Orphans)
-	if c.Outcome == messages.Outcome_EXCEPTION && changes.Escaped <= h.Requests {
+	// The deadline is the reason of a failure only if this round has received its cancellation.
+	raised := c.Outcome == messages.Outcome_EXCEPTION || c.Outcome == messages.Outcome_TURN_CANCELLED
+	rec.Overdue = rec.Overdue && raised && h.Cancel != 0 && h.Cancel <= h.Delivered
+	if c.Outcome == messages.Outcome_EXCEPTION && changes.Escaped <= h.Requests && !rec.Overdue {
 		h.Escaped = changes.Escaped
 	}
 	closeJournal(ctx, k, rec, h, changes.Unread)
+	resumeChildren(ctx, h)
+	if rec.Overdue {
+		var last *messages.Failure
+		if c.Outcome == messages.Outcome_EXCEPTION {
+			last = calls.FailureOf(ctx, c, "exception")
+		}
+		calls.FailOverdue(ctx, k, rec, last)
+		return
+	}
 	switch c.Outcome {
 	case messages.Outcome_OK:
 		calls.Finish(ctx, k, rec, c)

@@ -52,7 +52,7 @@ func Steer(ctx *apply.Context, rec *call.Record, m *messages.Steer) (*messages.R
 	default:
 		rec.Paused = false
 		rec.Note(ctx.Now, call.Resumed, workflows.By(m.By))
-		setStalled(ctx, k, rec, "")
+		calls.SetStalled(ctx, k, rec, "")
 	}
 	settle(ctx, k, rec, h)
 	return reply(rec), nil
@@ -98,7 +98,7 @@ func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.He
 		rec.Note(ctx.Now, call.Upgraded, "failed: "+reason)
 	} else {
 		countForCanary(ctx, k, rec, true)
-		setStalled(ctx, k, rec, reason)
+		calls.SetStalled(ctx, k, rec, reason)
 		rec.Note(ctx.Now, call.Stalled, reason)
 	}
 	calls.ForgetCrashes(ctx, k, rec)
@@ -111,17 +111,6 @@ func countForCanary(ctx *apply.Context, k *socket.Socket, rec *call.Record, fail
 	if !slices.ContainsFunc(rec.Events, func(e *messages.Event) bool { return e.Name == call.Stalled }) {
 		calls.CountForCanary(ctx, k, rec, failed)
 	}
-}
-
-// setStalled sets or clears the reason of a stall, and updates the index.
-func setStalled(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
-	switch {
-	case rec.Stalled == "" && reason != "":
-		journal.AddStalled(ctx.Tx, k.Number, rec.Seq)
-	case rec.Stalled != "" && reason == "":
-		journal.RemoveStalled(ctx.Tx, k.Number, rec.Seq)
-	}
-	rec.Stalled, rec.TriedVersion = reason, ""
 }
 
 // reply returns a copy of a call, because the next turn changes the cached record.

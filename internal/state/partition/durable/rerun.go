@@ -70,7 +70,7 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 		return nil, refusal
 	}
 	from.read(ctx)
-	if refusal := from.chooseCut(old.State, m.FromTurn, subject); refusal != nil {
+	if refusal := from.chooseCut(old.Stopped(), m.FromTurn, subject); refusal != nil {
 		return nil, withTurnHint(refusal, old)
 	}
 	var code *messages.Code
@@ -204,7 +204,7 @@ func (s *source) read(ctx *apply.Context) {
 
 // chooseCut sets the cut. Without fromTurn it is where the call went wrong, and it is an error if
 // the function submitted anything from there on.
-func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject string) *messages.Error {
+func (s *source) chooseCut(cancelled bool, fromTurn uint32, subject string) *messages.Error {
 	if fromTurn != 0 {
 		s.cut, s.keepFailures = fromTurn, true
 		return nil
@@ -214,7 +214,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	switch {
 	case failedIn != 0:
 		s.cut = failedIn
-	case state == messages.CallState_CANCELLED:
+	case cancelled:
 		if s.cut = s.received(func(in *messages.TurnInput) bool { return in.Number == s.cancel }); s.cut == 0 {
 			s.cut = s.Turns + 1
 		}

@@ -147,7 +147,7 @@ func endTrial(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal
 		stall(ctx, k, rec, h, reason)
 		return
 	}
-	setStalled(ctx, k, rec, "")
+	calls.SetStalled(ctx, k, rec, "")
 	setDeadline(ctx, h, 0)
 	setWaits(ctx, h, nil)
 	h.Next, h.AwaitedChildren = journal.Plan{}, nil

@@ -21,7 +21,7 @@ import (
 // StepConfig returns the configuration of the internal socket for a durable function's steps.
 func StepConfig(c *messages.ConfigureSocket) *messages.ConfigureSocket {
 	return &messages.ConfigureSocket{Socket: messages.StepSocket(c.Socket), Name: c.Name, Processor: c.Processor, Function: c.Function,
-		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone, SharedLimit: c.SharedLimit}
+		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone, SharedLimit: c.SharedLimit, AfterRetries: c.AfterRetries}
 }
 
 // stepSocket returns the socket for a function's steps, and opens it if necessary. It stays open until
@@ -109,7 +109,7 @@ func (Journals) StallStep(ctx *apply.Context, k *socket.Socket, rec *call.Record
 	}
 	reason = call.Cut(fmt.Sprintf("step %s: %s", rec.Step.Closure.Name, reason), maxReason)
 	rec.Note(ctx.Now, call.Stalled, reason)
-	calls.HoldStep(ctx, k, rec)
+	calls.HoldStalled(ctx, k, rec)
 	h.StalledSteps = true
 	h.Save(ctx.Tx)
 	if parent := calls.Load(ctx, h.Seq); parent.State != messages.CallState_RUNNING && !h.Upgrading && parent.Stalled == "" {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -35,7 +37,7 @@ func moveTo(ctx *apply.Context, p *processor.Processor, rec *call.Record, h *jou
 func stallWithoutNode(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, reason string) {
 	if p := ctx.Processor(k.Config.Processor); !p.CanRun(h.Pin) && h.Trial == p.Config.GetCommit() {
 		reason = fmt.Sprintf("no node runs %s, and the call does not replay on %s: %s", calls.CodeName(h.Pin), h.Trial, reason)
-		setStalled(ctx, k, rec, call.Cut(reason, maxReason))
+		calls.SetStalled(ctx, k, rec, call.Cut(reason, maxReason))
 		rec.TriedVersion = h.Trial
 		rec.Note(ctx.Now, call.Stalled, rec.Stalled)
 	}
@@ -53,10 +55,13 @@ func stallParent(ctx *apply.Context, parent *call.Record, h *journal.Head, commi
 	settle(ctx, k, parent, h)
 }
 
-// WatchVersions resumes the calls that stallWithoutNode has stalled, if a new configuration can help them.
+// WatchVersions resumes stalled calls, if a new configuration can help them.
 func WatchVersions(ctx *apply.Context, p *processor.Processor, fresh *messages.ConfigureProcessor) {
-	arrived := slices.ContainsFunc(fresh.Versions, func(version string) bool { return !p.HasNode(version) })
-	if ctx.Partition.Level >= messages.LevelExternal && (arrived || fresh.Commit != p.Config.GetCommit()) && journal.StalledCount(ctx.Tx, 0) > 0 {
+	changed := slices.ContainsFunc(fresh.Versions, func(version string) bool { return !p.HasNode(version) })
+	if ctx.Partition.Level >= messages.LevelStalls { // these also choose the code of a call that is not durable
+		changed = !slices.Equal(fresh.Versions, p.Config.GetVersions()) || !proto.Equal(fresh.Canary, p.Config.GetCanary())
+	}
+	if ctx.Partition.Level >= messages.LevelExternal && (changed || fresh.Commit != p.Config.GetCommit()) && journal.StalledCount(ctx.Tx, 0) > 0 {
 		resumeFrom(ctx, p.ID, 0)
 	}
 }
@@ -71,12 +76,15 @@ func ResumeStalled(ctx *apply.Context, t timer.Timer, budget int) int {
 	for _, seq := range seqs {
 		rec := calls.Load(ctx, seq)
 		k := ctx.MustSocket(rec.Socket)
+		if k.Config.Processor == id && calls.IsStalled(rec) {
+			calls.ResumeOnNewCode(ctx, seq)
+		}
 		if rec.TriedVersion == "" || k.Config.Processor != id {
 			continue
 		}
 		if p, h := ctx.Processor(id), journal.MustLoad(ctx.Tx, seq); p.CanRun(h.Pin) || p.Config.GetCommit() != rec.TriedVersion {
 			rec.Note(ctx.Now, call.Resumed, "the processor's versions have changed")
-			setStalled(ctx, k, rec, "")
+			calls.SetStalled(ctx, k, rec, "")
 			settle(ctx, k, rec, h)
 		}
 	}

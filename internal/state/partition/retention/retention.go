@@ -186,7 +186,7 @@ func sweepClass(ctx *apply.Context, k *socket.Socket, bound Bound, budget int, k
 			next = ctx.Now + stoppedWithin.Microseconds()
 			break
 		}
-		if (k.Stage == socket.Workflow || rec.State == messages.CallState_CANCELLED) && wait.HasSteps(ctx.Tx, rec.Seq) { // it has not reported its end yet
+		if (k.Stage == socket.Workflow || rec.Stopped()) && wait.HasSteps(ctx.Tx, rec.Seq) { // it has not reported its end yet
 			next = ctx.Now + stoppedWithin.Microseconds()
 			break
 		}
@@ -261,7 +261,7 @@ func stopping(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 
 // aborting reports whether a slot still holds a cancelled call.
 func aborting(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
-	if k.Leased == 0 || rec.State != messages.CallState_CANCELLED || rec.Attempt == 0 {
+	if k.Leased == 0 || !rec.Stopped() || rec.Attempt == 0 {
 		return false
 	}
 	ctx.FlushSlots()

@@ -97,6 +97,7 @@ func (b *Block) Call(view kv.View, seq uint64) (*Record, *messages.Arguments) {
 func (b *Block) begin(r *Record, seq uint64, content []byte) {
 	b.tell(r, seq, content)
 	r.State, r.Lastupdated = b.common.State, b.common.Lastupdated
+	r.DeadlineAt, r.SharesDeadline = b.common.DeadlineAt, b.common.SharesDeadline
 	r.Events = append(r.Events, b.common.Events...)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -133,6 +134,9 @@ func (b *Block) forget(tx kv.Tx) {
 	}
 	for i := 0; b.row == nil && i < int(all.Len()); i += chunk {
 		tx.Delete(chunkKey(b.last, i/chunk))
+	}
+	if b.common.DeadlineAt != 0 {
+		timer.Drop(tx, BlockDeadlineTimer(b.last, b.common.DeadlineAt))
 	}
 	tx.Delete(key(blocks, b.last))
 }

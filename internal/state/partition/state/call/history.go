@@ -1,6 +1,7 @@
 package call
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
@@ -16,6 +17,9 @@ const (
 	Cancelled = "cancel"
 	Lost      = "lost"
 	Expired   = "expired"
+	Snoozed   = "snooze"
+	Resolved  = "resolved"
+	Overdue   = "deadline"
 
 	Interrupted = "interrupted" // the attempt was asked to stop, because its commit was withdrawn
 	Restarted   = "restart"     // the attempt started again, because another call ended its process
@@ -59,6 +63,11 @@ func (r *Record) Note(now int64, name, note string) {
 	half := messages.MaxEvents / 2
 	copy(r.Events[half:], r.Events[half+1:])
 	r.Events[len(r.Events)-1] = e
+}
+
+// SnoozedIn reports whether a recent attempt ended with a snooze.
+func (r *Record) SnoozedIn(attempt uint32) bool {
+	return r.Snoozes > 0 && slices.ContainsFunc(r.Events, func(e *messages.Event) bool { return e.Attempt == attempt && e.Name == Snoozed })
 }
 
 func (r *Record) event() *messages.Event {

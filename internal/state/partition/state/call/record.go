@@ -243,6 +243,12 @@ func (r *Record) InheritedPin() *messages.InheritedCode {
 // until they have stopped. That is needed if a function waits for the call.
 func (r *Record) Supervised() bool { return r.Blocking || r.Step.GetSupervised() }
 
+// Stopped reports whether a cancellation or a deadline has ended the call. Its attempt or steps may
+// then still be running.
+func (r *Record) Stopped() bool {
+	return r.State == messages.CallState_CANCELLED || r.Overdue && r.State != messages.CallState_FINISHED
+}
+
 // Late reports whether the call can end long after it arrived, by design.
 func (r *Record) Late() bool { return r.NotBefore != 0 || r.Kind.Durable() }
 

@@ -68,6 +68,8 @@ func (r *Record) setNumber(field protowire.Number, n uint64) {
 		r.HasArtifacts = n != 0
 	case 222:
 		r.RetainedBytes = n
+	case 705:
+		r.Overdue = n != 0
 	}
 }
 

@@ -17,8 +17,9 @@ type Range string
 
 // The ranges of timers.
 const (
-	Main     Range = "t/"
-	Deferred Range = "T/" // the kinds from CallDue on
+	Main      Range = "t/"
+	Deferred  Range = "T/" // the kinds from CallDue on
+	Deadlines Range = "Z/" // these fire before any call is leased
 )
 
 // Never is later than every timer.
@@ -79,7 +80,7 @@ const (
 	BuildIndex Kind = 45 // an index continues to be built; target: its class's scope(4) and its number(4), value: after which actor
 	DropIndex  Kind = 46 // a dropped index continues to be deleted; target: its number, value: from which entry
 
-	ResumeStalled Kind = 63 // calls that stalled without their version resume; target: from which position, and the processor's ID
+	ResumeStalled Kind = 63 // stalled calls resume if their code has changed; target: from which position, and the processor's ID
 
 	Limit      Kind = 70 // the pause or rest of a shared limit or key ends; target: the limit's ID, and a slash and the key
 	LimitKeys  Kind = 71 // a new declaration continues to be applied to a limit's keys; target: its ID
@@ -90,10 +91,19 @@ const (
 	DropUpload     Kind = 58 // an upload expires; target: its ID
 )
 
+// The kinds in the Deadlines range.
+const (
+	CallDeadline  Kind = 29 // target: the call's position
+	BlockDeadline Kind = 30 // target: the block
+)
+
 // Range returns the range that stores timers of this kind.
 func (k Kind) Range() Range {
 	if k >= CallDue {
 		return Deferred
+	}
+	if k == CallDeadline || k == BlockDeadline {
+		return Deadlines
 	}
 	return Main
 }
@@ -175,7 +185,8 @@ func (r Range) Due(view kv.View, from, now int64, limit int) (due []Timer, next 
 func All(view kv.View) []Timer {
 	main, _ := Main.Due(view, 0, Never, math.MaxInt)
 	deferred, _ := Deferred.Due(view, 0, Never, math.MaxInt)
-	return append(main, deferred...)
+	deadlines, _ := Deadlines.Due(view, 0, Never, math.MaxInt)
+	return slices.Concat(main, deferred, deadlines)
 }
 
 // OfKinds yields the timers of some kinds, which must belong to one range. It reads that whole range.

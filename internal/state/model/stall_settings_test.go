@@ -1,0 +1,55 @@
+package model
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func setOnProcessor(field string, p *messages.Processor) *messages.Update {
+	return &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Fields: []string{"processor." + field},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: p}}}
+}
+
+func TestStallSettingsAreValidated(t *testing.T) {
+	w := withAppAt(t, messages.LevelStalls)
+	m := w.manifest(1, "a.Cart.add", "a.plain")
+	m.Functions[0].Kind = messages.FunctionKind_FUNCTION_METHOD
+	m.Sockets[1].Socket.AfterRetries, m.Sockets[1].Socket.Deadline = "stall", proto.Int64(5)
+	if w.reportsApp(m); w.told("a.plain").AfterRetries != "stall" || w.told("a.plain").GetDeadline() != 5 {
+		t.Errorf("the partition received %v", w.told("a.plain"))
+	}
+	w.refused(setOnProcessor("after_retries", &messages.Processor{AfterRetries: "wait"}), messages.Invalid, "fail or stall")
+	for _, deadline := range []int64{-1, maxMillis + 1} {
+		w.refused(setOnProcessor("deadline", &messages.Processor{Deadline: deadline}), messages.Invalid, "ten years")
+	}
+	for _, name := range []string{"a.typo", "a.Cart.add"} {
+		w.refused(setOnProcessor("on_stall", &messages.Processor{OnStall: name}), messages.Invalid, "not the socket of a task")
+	}
+	w.do(setOnProcessor("on_stall", &messages.Processor{OnStall: "a.plain"}))
+
+	if KnowsDeclaredStalls(messages.LevelStalls-1, m) == nil || KnowsDeclaredStalls(messages.LevelStalls, m) != nil {
+		t.Error("a manifest with a deadline must need exactly LevelStalls")
+	}
+	withAppAt(t, messages.LevelStalls-1).refused(setOnProcessor("deadline", &messages.Processor{}), messages.Conflict, "upgrade required")
+}
+
+func TestOnStallFindsASocketThatIsCreatedLater(t *testing.T) {
+	w := withAppAt(t, messages.LevelStalls)
+	w.reportsApp(w.manifest(1, "a.plain"))
+	w.pushApp("c2", false)
+	w.do(setOnProcessor("on_stall", &messages.Processor{OnStall: "alert"}))
+	w.do(&messages.Create{Object: &messages.Object{Id: "alert-id", Name: "alert", Kind: messages.Kind_KIND_SOCKET,
+		Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "shop", Queue: "shop", Function: w.told("a.plain").Function}}}})
+	var last *messages.ConfigureProcessor
+	for _, m := range w.sent(1) {
+		if c, ok := m.(*messages.ConfigureProcessor); ok {
+			last = c
+		}
+	}
+	if last.GetOnStall() != "alert-id" {
+		t.Errorf("the partition received %v", last)
+	}
+}

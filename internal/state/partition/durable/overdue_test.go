@@ -1,0 +1,63 @@
+package durable_test
+
+import (
+	"fmt"
+	"testing"
+
+	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/messages"
+)
+
+// overdueWorld has the call f, which waits for an event, and has a deadline in one second.
+func overdueWorld(t *testing.T) world {
+	w := worldAt(t, messages.LevelStalls)
+	w.Socket("F", durably, func(c *messages.ConfigureSocket) { c.Deadline = Int64(1000) })
+	w.suspend(w.begin("f"), awaits("go"))
+	return w
+}
+
+func TestOverdueCallCompensatesWithoutALimit(t *testing.T) {
+	for outcome, end := range map[messages.Outcome]string{
+		messages.Outcome_TURN_CANCELLED: "FAILED deadline ", messages.Outcome_EXCEPTION: "FAILED deadline exception", messages.Outcome_OK: "FINISHED  ",
+	} {
+		w := overdueWorld(t)
+		w.After(Second)
+		w.suspend(w.turn("f", "cancel"), sends(step(1, "refund")))
+		w.After(3600 * Second)
+		w.Ok(w.child("f", 1))
+		w.end(w.turn("f", `1 "done"`), outcome, sends())
+		c := w.Get("f")
+		want(t, "end", fmt.Sprintf("%s %s %s", c.State, c.Error.GetType(), c.Error.GetCause().GetType()), end)
+	}
+}
+
+func TestDeadlineLeavesACancelledCallAlone(t *testing.T) {
+	w := overdueWorld(t)
+	w.Cancel("f")
+	w.After(Second)
+	w.end(w.turn("f", "cancel"), messages.Outcome_TURN_CANCELLED, sends())
+	w.Is("f", IsCancelled)
+}
+
+func TestStalledCallGetsItsDeadlineAfterItsRepair(t *testing.T) {
+	w := overdueWorld(t)
+	w.Do(answerOf("f", "go", "1", "1"))
+	w.stall(w.turn("f", "go 1"), "mismatch")
+	w.After(Second)
+	w.wantSuspended("f")
+	w.Do(&messages.Steer{Workflow: ID("f").Bytes()})
+	w.suspend(w.turn("f", "go 1"), &messages.Changes{ContinueAsNew: JSONArgs("2")})
+	w.end(w.turn("f", "cancel"), messages.Outcome_TURN_CANCELLED, sends())
+	want(t, "error", w.Get("f").Error.GetType(), messages.FailureDeadline)
+}
+
+func TestRerunOfAnOverdueCallStartsANewPeriod(t *testing.T) {
+	w := overdueWorld(t)
+	w.After(Second)
+	w.suspend(w.turn("f", "cancel"), &messages.Changes{Deadline: w.Now + 1})
+	w.After(1)
+	w.end(w.turn("f"), messages.Outcome_TURN_CANCELLED, sends())
+	w.Do(&messages.RerunCall{Of: ID("f").Bytes(), Call: EnqueueOf("F", "again")})
+	want(t, "turn", w.turn("again").Turn.Turn.Number, 2)
+	want(t, "deadline", w.Get("again").DeadlineAt, w.Now+Second)
+}
