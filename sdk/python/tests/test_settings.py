@@ -33,6 +33,8 @@ GROUPS = [
         "overlap": ("skip", "overlap", "skip"),
         "description": ("a, b", "description", "a, b"),
         "alone": (True, "alone", True),
+        "after_retries": ("stall", "afterRetries", "stall"),
+        "deadline": ("2h", "deadline", "7200000"),
     },
     {
         "per": ("n", "per", "n"),
@@ -77,7 +79,7 @@ def setUpModule():
 
 class Decorators(unittest.TestCase):
     def test_the_cases_use_every_spelling(self):
-        self.assertEqual({keyword for _, written, _ in cases() for keyword in written}, TASK.keys())
+        self.assertEqual({keyword for _, written, _ in cases() for keyword in written}, TASK.keys() - {"shared_limit"})  # it needs a declaration, and has its own test
 
     def test_each_decorator_accepts_its_spellings(self):
         for decorator, keywords in (task, TASK), (webhook, TASK), (durable, DURABLE), (actor, ACTOR):
@@ -128,6 +130,12 @@ class Spellings(Deployment):
         self.commit({"app.py": python_module() + "@task(rate='often')\ndef g(): pass\n"})
         for flags in (), ("--dry-run",):
             self.assertRegex(self.flowcli("spawn", "-g", ".", "--app", "app", *flags, fails=True), "app.g.*often.*N/s")
+
+    def test_a_shared_limit_by_its_name_or_its_object(self):
+        definitions = "@task(shared_limit='llm')\ndef a(): pass\n@actor(shared_limit=llm)\nclass B:\n    def b(self): pass\n"
+        self.commit({"limited.py": "from elasticcode import Limit, actor, task\nllm = Limit('llm', concurrency=2)\n" + definitions})
+        self.flowcli("spawn", "-g", ".", "-m", "limited")
+        self.assertEqual([self.socket(f"limited.{name}")["sharedLimit"] for name in ("a", "B.b")], ["llm", "llm"])
 
     def test_a_method_overrides_its_class_in_another_spelling(self):
         methods = "    def a(self): pass\n    @task(rate_limit='2/s')\n    def b(self): pass\n"
