@@ -17,7 +17,7 @@ from sharing import MARKER, App, Barrier, anonymize, compare, deployed, differen
 
 # isort: split
 from driver import HERE, WAIT, until
-from elasticcode import NotFound, Result, Socket
+from elasticcode import NotFound, Result, Socket, run_tags
 from elasticcode._transport import _client
 
 HOOKS = ("none", "sync", "async")
@@ -28,9 +28,10 @@ CARRIERS = ("nothing", "hook", "pool", "semaphore", "queue", "loader", "timer", 
 ACCESSES = ("ambient", "captured", "bound")
 
 SEED = 41907
+CROWD = 5000  # calls with their own tags in one process
 DIRECT = "nothing.ambient"
 LIMIT = 0.3  # seconds; no result depends on how far a call gets in this time
-AMBIENT_ONLY = ("print", "logger", "submit", "submitted")  # a captured context has no member for these
+AMBIENT_ONLY = ("print", "logger", "submit", "submitted", "inherited")  # a captured context has no member for these
 
 Facts = dict[str, dict[str, Any]]  # by probe, and then by what was observed
 
@@ -110,6 +111,10 @@ def ask(method: str, **request: Any) -> dict[str, Any]:
     return _client.current().ask(method, request, patience=WAIT)
 
 
+def tenant_of(call: dict[str, Any]) -> str:
+    return dict(tag.split("=") for tag in call.get("runTags", ())).get("tenant", "nobody")
+
+
 class Run:
     """One run of a case. The early calls probe first, and get the case's ending. Then the late calls probe, and return."""
 
@@ -151,6 +156,7 @@ class Run:
                 id=marker,
                 socket=f"probes.{'Owner.' * case.is_actor}{case.style}_{case.kind}",
                 data=json.dumps([marker] * case.is_actor + [request]),
+                runTags=[f"tenant={marker}"],
                 traceparent=f"00-{trace}-{trace[:16]}-01",
                 policy=None if case.kind == "step" else {"retries": 0, "timelimit": int(1000 * LIMIT) if ending == "time limit" else 0},
             )["id"]
@@ -231,6 +237,9 @@ class Run:
             stored["artifacts"] = [name for name in stored["artifacts"] if name != marker]
             stored["progress"] = stored["progress"] or marker
         effects += [("submitted", json.loads(each["result"])) for each in run if each.get("name") == "probes.echo"]
+        effects += [("inherited", f"{tenant_of(each)}:{json.loads(each['result']).split(':')[1]}") for each in run if each.get("name") == "probes.echo"]
+        # The tags of a cancelled attempt may not have arrived yet.
+        stored["tags"] = [tag for tag in root["tags"] if root["state"] != "cancelled" or tag != f"visitor={marker}"]
         if self.case.is_actor:
             effects += self.actor_effects(marker, stored)
         elif root.get("items"):
@@ -239,7 +248,7 @@ class Run:
         for what, label in sorted(set(effects) if self.case.ending == "shutdown" else effects):
             owner, probe = label.split(":")
             # A task has no transaction, so its leftovers may still send calls.
-            if not (probe.startswith("late") and owner == marker and what == "submitted" and not self.case.is_actor):
+            if not (probe.startswith("late") and owner == marker and what in ("submitted", "inherited") and not self.case.is_actor):
                 facts.setdefault(probe, {}).setdefault(what, []).append(owner)
         for seen in facts.values():
             if seen.get("attempt") == call.get("attempts", 0):  # a busy process returns calls to the queue, which raises the number
@@ -278,7 +287,7 @@ def check_oracle(case: Case, early: Facts, late: Facts) -> Iterator[str]:
     """Finds faults that both deployments have. Every probe must agree with the direct one, which must have effects."""
     expected = ["logger", *{"method": ["entries", "notifications"], "readonly": []}.get(case.kind, ["items"])]
     if case.kind == "method" or not (case.is_actor or case.blocks):
-        expected.append("submitted")
+        expected += ["submitted", "inherited"]
     for what in expected:
         yield from compare(set(late[DIRECT].get(what, ())), {"own"}, f"oracle/{DIRECT}/{what}")
     for probe in case.probes():
@@ -289,6 +298,7 @@ def check_oracle(case: Case, early: Facts, late: Facts) -> Iterator[str]:
         yield from compare(late[probe], want, f"oracle/{probe}")
     yield from compare(late["function"]["hooked"], case.hook != "none", "oracle/hooked")
     yield from compare(late["stored"]["progress"], "own", "oracle/progress")
+    yield from compare(late["stored"]["tags"], ["tenant=own", "visitor=own"], "oracle/tags")
     state = {"error": "failed", "time limit": "failed", "cancellation": "cancelled"}.get(case.ending, "finished")
     yield from compare([early["stored"]["state"], late["stored"]["state"]], [state, "finished"], "oracle/states")
 
@@ -308,6 +318,9 @@ class Isolation(unittest.TestCase):
         for is_shared in (False, True):
             with deployed(HERE / "isolation" / language, is_shared, "--name=probes") as app:
                 runs.append(list(observe(app, cases)))
+                if is_shared:
+                    with self.subTest("crowd"):
+                        self.check_crowd()
         for case, oracle, shared in zip(cases, *runs):
             with self.subTest(str(case)):
                 if isinstance(oracle, Exception):
@@ -316,6 +329,19 @@ class Isolation(unittest.TestCase):
                     raise shared
                 if faults := [*check_oracle(case, *oracle), *check_shared(case, shared, oracle)]:
                     self.fail("\n".join(["", *faults]))
+
+    def check_crowd(self) -> None:
+        """Each call sets a tag, lets others run, and returns its tags. Every tenth call has no run tag."""
+        sent, calls = [{"tenant": str(n)} if n % 10 else {} for n in range(CROWD)], []
+        for n, tags in enumerate(sent):
+            with run_tags(**tags):
+                calls.append(Socket("probes.crowd").submit(str(n)))
+        results = [call.get(WAIT) for call in calls]
+        self.assertEqual(len({result["pid"] for result in results}), 1, "the number of processes")
+        pages = (ask("Tasks/ListCalls", socket="probes.crowd", rows=1000, page=page + 1) for page in range(CROWD // 1000))
+        stored = {call["id"]: dict(tag.split("=") for tag in call["tags"]) for page in pages for call in page["calls"]}
+        for n, call in enumerate(calls):
+            self.assertEqual([results[n]["tags"], stored[call.id]], 2 * [{**sent[n], "visitor": str(n)}])
 
     def test_python(self) -> None:
         self.check("python")

@@ -62,6 +62,7 @@ func main() {
 	flow.Main(
 		flow.ForAll(flow.Around(hooks...)),
 		flow.HandleTask(echo, func(_ context.Context, label string) (string, error) { return label, nil }),
+		flow.HandleTask("probes.crowd", crowd),
 		flow.HandleTask("probes.sync_task", run),
 		flow.HandleDurable("probes.sync_step", inStep),
 		flow.HandleMethod("probes.Owner.sync_method", method),
@@ -72,6 +73,12 @@ func main() {
 			return flow.None{}, nil
 		}),
 	)
+}
+
+func crowd(ctx context.Context, visitor string) (object, error) {
+	err := flow.ThisCall(ctx).SetTag("visitor", visitor)
+	time.Sleep(10 * time.Millisecond)
+	return object{"pid": os.Getpid(), "tags": flow.ThisCall(ctx).Tags()}, err
 }
 
 func inStep(d *flow.Durable, r request) (string, error) {
@@ -154,6 +161,7 @@ func (v *visit) observe(ctx context.Context, probe string) object {
 	var last string
 	callMethods(seen, call, map[string][]any{
 		"Emit": {label}, "EmitWithCheckpoint": {label, v.Marker}, "LastCheckpoint": {&last},
+		"DeleteTag": {"visitor"}, "SetTag": {"visitor", v.Marker}, "Tag": {"tenant"}, "Tags": {},
 		"Checkpoint": nil, "Client": nil, "Progress": nil,
 	})
 	// The checkpoint follows the items, because it waits until all are stored.
@@ -169,6 +177,7 @@ func (v *visit) observe(ctx context.Context, probe string) object {
 	seen["read"] = invoke(notes.Get, v.tx, "owner")
 	arguments := map[string][]any{
 		"ActorID": {}, "Subject": {}, "Err": {}, "Deadline": {},
+		"DeleteTag": {"visitor"}, "SetTag": {"visitor", v.Marker}, "Tag": {"tenant"}, "Tags": {},
 		"Done": nil, "Value": nil, "DeleteState": nil, "Notify": nil, "CancelReminder": nil, "Remind": nil, "RemindEvery": nil,
 	}
 	callMethods(seen, v.tx, arguments)

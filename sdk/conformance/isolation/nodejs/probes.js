@@ -67,9 +67,9 @@ class Visit {
     if (owner && request.writes) seen.write = outcome(() => void owner.notes.set(label, label));
     const call = captured || flow.thisCall();
     const single = { progress: [1, 2, marker], artifact: [marker, Buffer.from("x")], remind: ["wake", { after: "30d" }] };
-    const always = { emit: [label], notify: [label], checkpoint: [marker] };
+    const always = { emit: [label], notify: [label], checkpoint: [marker], setTags: [{ visitor: marker }] };
     // The checkpoint follows the item, because it waits until both are stored.
-    for (const name of new Set(["emit", ...membersOf(call)])) {
+    for (const name of new Set(["setTags", "emit", ...membersOf(call)])) {
       if (name === "deleteState" || (["notify", "remind"].includes(name) && !request.writes)) continue;
       const member = outcome(() => call[name]);
       if (member instanceof AbortSignal) seen[name] = { isOwn: member === this.signal, aborted: member.aborted };
@@ -120,6 +120,14 @@ async function asyncVisit(request, owner) {
 const inStep = (visit) => async (request) => flow.step(request.marker, () => visit(request), { retries: 0, timeLimit: request.limit ?? undefined });
 
 export const echo = flow.task({ name: "probes.echo", run: (label) => label });
+export const crowd = flow.task({
+  name: "probes.crowd",
+  async run(visitor) {
+    flow.thisCall().setTags({ visitor });
+    await pause(10);
+    return { pid: process.pid, tags: flow.thisCall().tags };
+  },
+});
 export const syncTask = flow.task({ name: "probes.sync_task", run: (request) => syncVisit(request) });
 export const asyncTask = flow.task({ name: "probes.async_task", run: (request) => asyncVisit(request) });
 export const syncStep = flow.durable({ name: "probes.sync_step", run: inStep(syncVisit) });

@@ -94,9 +94,11 @@ class Visit:
         call = captured or this_call()
         once = {"progress": (1, 2, self.marker), "artifact": (self.marker, b"x"), "remind": ("wake", "30d")}
         always = {"emit": (label,), "notify": (label,), "checkpoint": (self.marker,), "temp_dir": (), "now": (), "random": (), "uuid": ()}
+        seen["set_tags"] = outcome(lambda: call.set_tags(visitor=self.marker))
+        seen["tags"] = outcome(lambda: dict(call.tags))
         # The checkpoint follows the item, because it waits until both are stored.
         for name in sorted(dir(call), key=lambda name: (name != "emit", name)):
-            if name.startswith("_") or name == "delete_state" or (name in ("notify", "remind") and not writes):
+            if name.startswith("_") or name in ("delete_state", "set_tags", "tags") or (name in ("notify", "remind") and not writes):
                 continue
             if not callable(member := outcome(getattr, call, name)):
                 seen[name] = member
@@ -168,6 +170,13 @@ async def async_visit(request, owner=None):
 @task
 def echo(label):
     return label
+
+
+@task
+async def crowd(visitor):
+    this_call().set_tags(visitor=visitor)
+    await asyncio.sleep(0.01)
+    return {"pid": os.getpid(), "tags": dict(this_call().tags)}
 
 
 @task
