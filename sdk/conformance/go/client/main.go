@@ -17,6 +17,7 @@ import (
 type call struct {
 	Socket, Actor string
 	Args          []json.RawMessage
+	RunTags       map[string]string `json:"run_tags"`
 	Options       struct {
 		Key                          string
 		Priority, Retries, TimeLimit int
@@ -77,6 +78,9 @@ func (c call) send(client *flow.Client) (*flow.Call[any], error) {
 	}
 	for name, value := range o.Tags {
 		options = append(options, flow.Tag(name, value))
+	}
+	for name, value := range c.RunTags {
+		options = append(options, flow.RunTag(name, value))
 	}
 	var input any = c.Args[0]
 	if len(c.Args) > 1 {

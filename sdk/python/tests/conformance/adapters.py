@@ -80,6 +80,8 @@ def _request(call: Call) -> dict[str, Any]:
     options = call["options"]
     request = {"socket": call["socket"], "data": json.dumps(sending.arguments(call)), "id": options.get("key", ""), "priority": options.get("priority", 0)}
     request["tags"] = [f"{name}={value}" for name, value in options.get("tags", {}).items()]
+    if "run_tags" in call:
+        request["runTags"] = [f"{name}={value}" for name, value in call["run_tags"].items()]
     if "retries" in options:
         request["policy"] = {"retries": options["retries"], "timelimit": 1000 * options["timelimit"]}
     return request
@@ -111,7 +113,8 @@ class REST(Adapter):
         processor, _, function = call["socket"].split(".", 2)
         url = f"{self.network.node.address}/{processor}/{function}" + (f"?actor_id={call['actor']}" if "actor" in call else "")
         key = {"Idempotency-Key": call["options"]["key"]} if "key" in call["options"] else {}
-        return _post(url, call["args"], {"Prefer": "respond-async", **key})["call"]
+        tags = {"Flow-Run-Tag": ",".join(_request(call)["runTags"])} if "run_tags" in call else {}
+        return _post(url, call["args"], {"Prefer": "respond-async", **key, **tags})["call"]
 
 
 class Program(Adapter):

@@ -20,7 +20,7 @@ from network import Network, ask, list_calls, timeout, until, update
 from sending import Call
 from table import TARGETS, UNIQUE, Spelling
 
-from elasticcode import Actor, FlowError, Result, Socket
+from elasticcode import Actor, FlowError, Result, Socket, run_tags
 
 _BUFFERED, _MAX_ENTRIES = 1000, 200
 
@@ -260,6 +260,18 @@ def failure(case: Case) -> None:
         # A child becomes a dead letter only after its parent's partition has seen that nothing awaits it.
         again = Result(until("a dead letter", lambda: ask("Tasks/RedriveDead", ids=[failed.id])["redriven"][0].get("call")))
     equal("the policy of the redriven call", check("the redriven call", again).get("policy"), before.get("policy"))
+
+
+def tags(case: Case) -> None:
+    """Senders in this process get the run tag from a block. The others read it from the call's description."""
+    call = {**case.call(do="tags"), "run_tags": {"tenant": case.key}}
+    with run_tags(**call["run_tags"]):
+        id = Socket("senders.functions.waiting").submit("closure", call).id if case.adapter.how == "closure" else case.send(call).id
+    seen = case.adapter.value(id)["tags"]
+    wanted = {**call["run_tags"], **call["options"].get("tags", {})}
+    equal("the tags that the function sees", {key: seen.get(key) for key in wanted}, wanted)
+    if case.spelling.adapter != "local":
+        assert id in [found["id"] for found in list_calls(tags=[f"tenant={case.key}"])], "a list does not find the call by its run tag"
 
 
 def batching(case: Case) -> None:

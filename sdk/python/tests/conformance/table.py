@@ -159,6 +159,11 @@ RULES = {
         Rule({*_PYTHON, *_INSIDE, "closure"}),
     ],
     "failure": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED, _except("durable", "steps")), Rule(_ALL)],
+    "tags": [
+        _skip({"schedule"}, "A schedule's calls inherit no run tags."),
+        _skip({"released"}, "This package has no run tags."),
+        Rule({*_ALL, "closure", "local"}),
+    ],
     "batching": [
         _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,

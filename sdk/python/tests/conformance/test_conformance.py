@@ -125,6 +125,9 @@ class Matrix(unittest.TestCase):
     def test_failure(self) -> None:
         self.check("failure")
 
+    def test_tags(self) -> None:
+        self.check("tags")
+
     def test_with_batching(self) -> None:  # Its name puts it last, because it leaves many calls behind.
         self.check("batching")
 

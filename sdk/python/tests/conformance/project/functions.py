@@ -27,6 +27,8 @@ _LINGER = 0.2
 def _finish(job: Job) -> Job:
     if job.get("do") == "fail":
         raise ValueError("as requested")
+    if job.get("do") == "tags":
+        return {"tags": dict(this_call().tags)}
     return {"n": job["n"], "version": VERSION}
 
 

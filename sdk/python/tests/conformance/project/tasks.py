@@ -6,7 +6,7 @@ import sys
 import functions
 from celery import Celery, group
 
-import elasticcode.celery  # noqa: F401
+import elasticcode.celery
 from elasticcode._calls import _dispatch
 
 app = Celery("tasks", broker="elasticcode://", backend="elasticcode.celery:Backend")
@@ -26,7 +26,8 @@ if __name__ == "__main__":
                 response = {"value": app.AsyncResult(request).get(120)}
             else:
                 _dispatch.ENQUEUE_TIMEOUT = request[0]["options"].get("enqueue_timeout", 120)
-                response = {"ids": [result.id for result in group(plain.s(*call["args"]) for call in request).apply_async()]}
+                with elasticcode.run_tags(**request[0].get("run_tags", {})):
+                    response = {"ids": [result.id for result in group(plain.s(*call["args"]) for call in request).apply_async()]}
         except Exception as error:
             response = {"error": type(error.__cause__ or error).__name__, "message": str(error)}
         print(json.dumps(response), flush=True)

@@ -2,7 +2,7 @@
 // Sends the calls on each line of its input with the TypeScript client, and prints their IDs.
 
 const { createInterface } = require('node:readline');
-const { connect } = require('../../../../typescript/elasticcode');
+const { connect, withRunTags } = require('../../../../typescript/elasticcode');
 
 const flow = connect();
 
@@ -15,7 +15,7 @@ function enqueue({ socket, actor, args, options: { enqueue_timeout: timeout, tim
 async function main() {
   for await (const line of createInterface({ input: process.stdin })) {
     try {
-      const calls = await Promise.all(JSON.parse(line).map(enqueue));
+      const calls = await Promise.all(JSON.parse(line).map((call) => withRunTags(call.run_tags ?? {}, () => enqueue(call))));
       console.log(JSON.stringify({ ids: calls.map((call) => call.id) }));
     } catch (error) {
       console.log(JSON.stringify({ error: error.name, message: error.message }));
