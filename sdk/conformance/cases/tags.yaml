@@ -92,10 +92,9 @@ invalid run tags are refused:
     - {call: pass_tags, with: {to: $other.read_tags, block: {a: *long}}}
     - {result: refused}
 
-the API refuses invalid run tags, and accepts an ordinary key twice:
+the API refuses invalid tags:
   do:
     - {request: read_tags, with: {runTags: [a=x, b=x, c=x, d=x, e=x, f=x, g=x, h=x, i=x]}, refused: INVALID}
     - {request: read_tags, with: {runTags: [flow.x=x]}, refused: INVALID}
     - {request: read_tags, with: {runTags: ["a=x\ny"]}, refused: INVALID}
-    - {request: read_tags, with: {tags: [a=1, a=2]}}
-    - {result: {a: "2"}}
+    - {request: read_tags, with: {tags: [a=1, a=2]}, refused: INVALID}

@@ -180,7 +180,7 @@ class Workers(Deployment):
     def test_each_call_sees_only_its_own_tags(self):
         for name, setting in [("alone", ""), ("pooled", "concurrency = 50")]:
             self.commit({f"{name}.py": APP, "pyproject.toml": f'[tool.elasticcode]\napp = "{name}"\n{setting}'})
-            self.flowcli("spawn", "--name", name)
+            self.flowcli("spawn", "-g", ".", "--app", name)
             for function, count in [("read", 5000 if setting else 50), ("in_threads", 6), ("in_step", 6), ("in_batch", 3), ("resumed", 3)]:
                 calls = []
                 for tenant in [str(n) if n % 3 else None for n in range(count)]:
@@ -195,8 +195,8 @@ class Workers(Deployment):
 
     def test_a_recording_has_the_tags(self):
         self.commit({"recorded.py": "from elasticcode import task, this_call\n@task(pure=True)\ndef read():\n    return this_call().tags\n"})
-        self.flowcli("spawn", "--module", "recorded")
+        self.flowcli("spawn", "-g", ".", "--module", "recorded")
         with run_tags(tenant="a"):
             (call := Socket("recorded.read").options(tags={"order": 7}).enqueue()).get(600)
-        self.flowcli("reproduce", call.id, "--save", "call.json")
-        self.assertEqual(testing.replay(self.repository / "call.json"), {"tenant": "a", "order": "7"})
+        self.flowcli("reproduce", call.id, "--save", "test_call.py")
+        self.assertEqual(testing.replay(next(self.repository.rglob("*.json"))), {"tenant": "a", "order": "7"})
