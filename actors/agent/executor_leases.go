@@ -145,6 +145,7 @@ func (e *executor) finishOne(c actor.Context, d *Done, awaited time.Duration) {
 		e.checkTagLevel(l, m)
 		refused := m.Outcome != d.Outcome
 		l.reads.amend(m)
+		limitAnswerTypes(m.Changes, e.level)
 		one := e.completeWithBlobs(c.Self(), l.attempt, m, e.blobsOf(l, d, m))
 		one.processor, one.commit = e.job.processor, l.start.Commit
 		if !e.claimTurn(l, one) && e.holdsOutcome(l) {

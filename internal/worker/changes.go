@@ -38,7 +38,12 @@ type changesFrame struct {
 
 		Question json.RawMessage `json:"question"`
 		Replies  bool            `json:"replies"`
+		Schema   string          `json:"schema"`
 	} `json:"awaits"`
+	Discarded []struct {
+		Input  uint32 `json:"input"`
+		Reason string `json:"reason"`
+	} `json:"discarded"`
 	Items         []json.RawMessage `json:"items"`
 	Replies       []replyFrame      `json:"replies"`
 	Waits         []uint32          `json:"waits"`
@@ -110,7 +115,10 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		c.Reminders = append(c.Reminders, &messages.Reminder{Method: r.Method, After: r.After, Every: r.Every, Cancel: r.Cancel})
 	}
 	for _, a := range f.Awaits {
-		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until, Question: a.Question, Replies: a.Replies})
+		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until, Question: a.Question, Replies: a.Replies, Schema: a.Schema})
+	}
+	for _, d := range f.Discarded {
+		c.Discarded = append(c.Discarded, &messages.DiscardedAnswer{Input: d.Input, Reason: d.Reason})
 	}
 	if c.Replies, err = decodeReplies(f.Replies); err != nil {
 		return nil, err

@@ -190,3 +190,27 @@ func TestNodeJSDeclaredFunctionReceivesItsCancellationOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeJSReportsSchemasAndDiscardedAnswers(t *testing.T) {
+	t.Parallel()
+	// Like zod with a random default, this schema runs the user's code. That must not change a replay.
+	s, _ := inDeclaredNodeJS(t, `
+const go = new Event("go", { "~standard": { version: 1, validate: check, jsonSchema: { input: () => (Math.random(), { type: "object" }) } } })
+exports.typed = durable({ name: "functions.typed", async run() { await event(go); return Math.random() } })`)
+	var results []string
+	for _, cold := range []bool{false, true} {
+		j := newNodeJournal(s, "typed", cold)
+		j.version = 3
+		c := j.turn(nodeAnswer("go", `{}`)).Changes
+		if d := c.GetDiscarded(); len(d) != 1 || d[0].Input != 1 || d[0].Reason != "n: expected a number" || c.Awaits[0].Schema != `{"type":"object"}` {
+			t.Errorf("the first turn's changes are %v", c)
+		}
+		last := j.turn(nodeAnswer("go", `{"n":1}`))
+		if results = append(results, string(last.Result)); len(last.Changes.GetDiscarded()) > 0 {
+			t.Errorf("the second turn reports the answer again (replayed: %t)", cold)
+		}
+	}
+	if results[0] == "" || results[0] != results[1] {
+		t.Errorf("the results are %q", results)
+	}
+}

@@ -43,12 +43,12 @@ test("a call is found by ID and shows its error, log and timeline", async () => 
 });
 
 test("user text is displayed verbatim", async () => {
-  const typed = '<img src=x onerror=alert(1)> </script> \u202etxt.exe \u001b[31m 9007199254740993';
+  const typed = '<img src=x onerror=alert(1)> </script> \u202etxt.exe \u001b[2J 9007199254740993';
   const call = await network.run("shop.say", JSON.stringify([typed]));
   const page = await visit(`/ui/calls/${call.id}?tab=log`);
   const log = page.locator(".long pre");
   await log.waitFor();
-  assert.equal((await log.innerText()).trim(), "<img src=x onerror=alert(1)> </script> 202Etxt.exe 1B[31m 9007199254740993");
+  assert.equal((await log.innerText()).trim(), "<img src=x onerror=alert(1)> </script> 202Etxt.exe 1B[2J 9007199254740993");
   const large = await network.run("shop.order", "[9223372036854775809]");
   await page.goto(`${network.url}/ui/calls/${large.id}`);
   await page.locator(".pane pre", { hasText: /^9223372036854775809$/ }).waitFor();

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { readdirSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { gunzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
 import { Meter } from "./meter.js";
 import { Network } from "./network.js";
@@ -10,9 +11,12 @@ import { Visitor, within } from "./visitor.js";
 
 test("the initial bundle and each lazy chunk are within their size budgets", () => {
   const assets = "dist/assets";
+  const page = gunzipSync(readFileSync("dist/index.html.gz")).toString();
+  // A shared chunk that the page does not preload belongs to the lazy pages.
+  const partOf = (name: string): string => (name.startsWith("shared") && !page.includes(name.replace(/\.gz$/, "")) ? "pages" : name);
   const size = (...begin: string[]): number =>
-    readdirSync(assets).filter((name) => begin.some((b) => name.startsWith(b))).reduce((sum, name) => sum + statSync(join(assets, name)).size, 0);
-  const parts: [number, ...string[]][] = [[180_000, "index", "react", "shared", "worker", "icon"], [110_000, "canvas", "layout"], [210_000, "code-editor", "editor"], [120_000, "pages", "call"], [80_000, "inter", "jetbrains"]];
+    readdirSync(assets).filter((name) => begin.some((b) => partOf(name).startsWith(b))).reduce((sum, name) => sum + statSync(join(assets, name)).size, 0);
+  const parts: [number, ...string[]][] = [[130_000, "index", "react", "shared", "worker", "icon"], [110_000, "canvas", "layout"], [210_000, "code-editor", "editor"], [120_000, "pages", "call"], [80_000, "inter", "jetbrains"]];
   for (const [most, ...names] of parts) assert.ok(size(...names) < most, `${names.join(", ")} have ${size(...names)} bytes`);
   assert.equal(size(...parts.flatMap(([, ...names]) => names)), size(""), "a file is not covered by any budget");
 });

@@ -14,7 +14,7 @@ test("a function whose attempts keep failing is found, paused, retried and resum
   await page.getByRole("link", { name: `Inspect: ${socket} is retrying` }).click();
   await page.getByRole("button", { name: "Pause function" }).click();
   await until("the socket is paused", async () => (await calls())[0]?.cause === "socket_paused");
-  await page.getByRole("button", { name: "Retry now…" }).click();
+  await page.getByRole("button", { name: "Retry…" }).click();
   await page.getByRole("button", { name: "Retry 3" }).click();
   await page.getByText("3 of 3 retried.").waitFor();
   await page.keyboard.press("Escape");

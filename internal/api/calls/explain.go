@@ -241,7 +241,7 @@ func (s *Service) Logs(ctx context.Context, request *connect.Request[messages.Lo
 		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
 	}
 	for _, l := range response.Logs {
-		l.Text, l.Marks = messages.SplitLog(l.Text)
+		l.Text, l.Marks = splitLog(l.Text, request.Msg.Parse)
 	}
 	return connect.NewResponse(&messages.LogsResponse{Call: info, Logs: response.Logs}), nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/elasticcode/flow/internal/api/logformat"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -32,7 +33,7 @@ func (s *Service) Follow(ctx context.Context, request *connect.Request[messages.
 	if err != nil {
 		return rpc.Annotate(ctx, err, op, "call "+id.String())
 	}
-	f := &follower{calls: s, id: id, only: request.Msg.Attempt, send: stream.Send, at: messages.LogPlace{Attempt: 1}}
+	f := &follower{calls: s, id: id, only: request.Msg.Attempt, parse: request.Msg.Parse, send: stream.Send, at: messages.LogPlace{Attempt: 1}}
 	if a := request.Msg.After; a != nil {
 		f.at = messages.LogPlace{Attempt: max(a.Attempt, 1), Own: a.Own, Others: a.Others}
 	}
@@ -48,6 +49,7 @@ type follower struct {
 	calls *Service
 	id    messages.CallID
 	only  uint32 // attempt; 0: all
+	parse bool
 	send  func(*messages.LogPiece) error
 	at    messages.LogPlace // all before it was sent
 	seen  uint32            // attempts up to this one are over, and were sent
@@ -168,8 +170,17 @@ func (f *follower) sendLive(ctx context.Context, info *messages.CallInfo) error 
 
 // sendOutput sends a part of a worker's output, with its marks separated from its text.
 func (f *follower) sendOutput(attempt uint32, output string, dropped uint64) error {
-	text, marks := messages.SplitLog(output)
+	text, marks := splitLog(output, f.parse)
 	return f.send(&messages.LogPiece{Attempt: attempt, Text: text, Marks: marks, Dropped: int64(dropped), Place: f.place()})
+}
+
+// splitLog separates a worker's output into its text and its marks. parse is as in LogsRequest.
+func splitLog(output string, parse bool) (string, []*messages.LogMark) {
+	text, marks := messages.SplitLog(output)
+	if parse {
+		marks = logformat.Mark(text, marks)
+	}
+	return text, marks
 }
 
 func (f *follower) place() *messages.LogPlace {

@@ -115,7 +115,7 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 // rest checked.
 func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
 	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal, Name: m.Name,
-		NoSteps: m.NoSteps, Roots: m.Roots, SkipProtected: m.SkipProtected}
+		NoSteps: m.NoSteps, Roots: m.Roots, Inputs: m.Inputs, SkipProtected: m.SkipProtected}
 	for _, word := range m.States {
 		if _, ok := stateOf(word); !ok {
 			return nil, messages.Errorf(messages.Invalid, op, "calls", "unknown state %q", word).

@@ -90,14 +90,14 @@ func (s *Service) eventInput(ctx context.Context, e InnerEvent, smallOnly bool) 
 	switch {
 	case !large:
 		text = messages.ExportBlobs(text, id)
-		return &messages.Question{Value: string(text), Size: uint64(len(text))}, nil
+		return &messages.Question{Value: string(text), Size: uint64(len(text)), Schema: standing.GetSchema()}, nil
 	case smallOnly && r.Size > messages.MaxInline:
-		return &messages.Question{Size: r.Size}, nil
+		return &messages.Question{Size: r.Size, Schema: standing.GetSchema()}, nil
 	}
 	if err := admission.ReservationOf(ctx).ReserveAnswer(ctx, int64(r.Size)); err != nil {
 		return nil, err
 	}
 	text, err = s.cluster.Fetch(ctx, id.Partition(), r)
 	text = messages.ExportBlobs(text, id)
-	return &messages.Question{Value: string(text), Size: uint64(len(text))}, err
+	return &messages.Question{Value: string(text), Size: uint64(len(text)), Schema: standing.GetSchema()}, err
 }

@@ -27,7 +27,7 @@ type series struct {
 	name            string
 	rows            metric.Intervals
 	queued, running int64
-	steps           []*messages.StepMetrics
+	steps, children []*messages.StepMetrics
 }
 
 func (s *series) summary() *metric.Row {
@@ -157,6 +157,9 @@ func (s *series) add(stored *messages.StoredSeries, w window) error {
 	if err == nil {
 		s.steps, err = stepsOf(stored.Steps, w.since)
 	}
+	if err == nil {
+		s.children, err = stepsOf(stored.Children, w.since)
+	}
 	return err
 }
 
@@ -240,7 +243,7 @@ func (r *result) report(previous *result) *messages.MetricsReport {
 		}
 	}
 	for _, s := range r.series {
-		one := &messages.MetricSeries{Socket: s.name, Summary: pointOf(s.summary()), Queued: s.queued, Running: s.running, Steps: s.steps}
+		one := &messages.MetricSeries{Socket: s.name, Summary: pointOf(s.summary()), Queued: s.queued, Running: s.running, Steps: s.steps, Children: s.children}
 		one.Summary.At = w.since
 		for _, row := range s.rows.Sorted() {
 			if old := sent[s.name][row.Start]; old == nil || old.Events() != row.Events() {

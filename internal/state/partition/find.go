@@ -36,6 +36,9 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 	w := newWaits(view, now)
 	page.Next = l.walk(from, 0, func(rec *call.Record) (more bool) {
 		w.explain(rec)
+		if q.List.Inputs {
+			call.FillInput(view, rec)
+		}
 		call.Fill(view, rec)
 		page.Calls = append(page.Calls, rec.Call)
 		return len(page.Calls) < rows

@@ -152,19 +152,19 @@ func (w *waits) awaited(rec *call.Record) []*messages.Awaited {
 	return nil
 }
 
-// question returns the question of a durable call's first wait for an event, or nil if it does not
-// wait for the event.
-func question(view kv.View, seq uint64, event string) []byte {
+// question returns the question and the schema of a durable call's first wait for an event, or nil if it
+// does not wait for the event.
+func question(view kv.View, seq uint64, event string) (value []byte, schema string) {
 	if h, ok := journal.Load(view, seq); ok {
 		for _, w := range h.WaitsWithQuestions(view) {
 			if w.Event == event && w.HasQuestion {
-				return w.Question
+				return w.Question, w.Schema
 			} else if w.Event == event {
-				return []byte("null")
+				return []byte("null"), w.Schema
 			}
 		}
 	}
-	return nil
+	return nil, ""
 }
 
 func requestOf(view kv.View, h *journal.Head, child journal.Child) *messages.Request {

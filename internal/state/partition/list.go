@@ -57,6 +57,9 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 	}
 	page.Next = l.walk(from, uint64(max(skip, 0)), func(rec *call.Record) (more bool) {
 		w.explain(rec)
+		if q.Inputs {
+			call.FillInput(view, rec)
+		}
 		if q.Results {
 			call.Fill(view, rec)
 		}

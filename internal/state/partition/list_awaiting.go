@@ -58,6 +58,9 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 	for _, place := range places {
 		rec := call.At(view, call.Place{Seq: place})
 		w.explain(rec)
+		if q.Inputs {
+			call.FillInput(view, rec)
+		}
 		page.Calls = append(page.Calls, rec.Call)
 	}
 	return page

@@ -56,7 +56,7 @@ func Metrics(view kv.View, q *messages.MetricsQuery, now int64) *messages.Stored
 			series.Running += int64(k.Counts.Running)
 		}
 		if q.Steps && !q.Sum {
-			series.Steps = stepMetrics(view, id, since, until)
+			series.Steps, series.Children = stepMetrics(view, messages.StepSocket(id), since, until), stepMetrics(view, id, since, until)
 		}
 		if !q.Sum {
 			finish()
@@ -68,9 +68,9 @@ func Metrics(view kv.View, q *messages.MetricsQuery, now int64) *messages.Stored
 	return response
 }
 
-// stepMetrics sums the rows of a durable function's steps by name. It omits names without rows.
+// stepMetrics sums the rows of a socket's steps or child calls by name. It omits names without rows.
 func stepMetrics(view kv.View, id string, since, until int64) (all []*messages.StoredStep) {
-	k, ok := socket.Load(view, messages.StepSocket(id), nil)
+	k, ok := socket.Load(view, id, nil)
 	if !ok {
 		return nil
 	}

@@ -19,7 +19,7 @@ func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStandi
 	}
 	standing := &messages.WorkflowStanding{State: c.State}
 	if c.Kind.Durable() && q.Question != nil { // it names an event instead of a path
-		standing.Question = question(view, c.Seq, *q.Question)
+		standing.Question, standing.Schema = question(view, c.Seq, *q.Question)
 		return standing, nil
 	}
 	if len(c.Workflow) > 0 {

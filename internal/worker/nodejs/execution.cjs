@@ -112,7 +112,7 @@ class Execution extends Transaction {
   itemBytes = 0;
   /** @type {Child[]} */
   failed = [];
-  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, replies?: boolean, parse?: Convert}>} */
+  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}>} */
   waits = new Map();
   /** The open waits for events that began in this turn. @type {Set<AnyWait>} */
   newWaits = new Set();
@@ -218,10 +218,10 @@ class Execution extends Transaction {
     return this.wait(undefined, duration, () => ({}));
   }
 
-  /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] @param {Convert} [parse] */
-  event(name, timeout, question, reply, parse) {
+  /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] @param {Convert} [parse] @param {() => string | undefined} [schema] */
+  event(name, timeout, question, reply, parse, schema) {
     const expired = () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) });
-    const received = this.wait(name, timeout, expired, { question, replies: reply && true, parse: parse && AsyncResource.bind(parse) });
+    const received = this.wait(name, timeout, expired, { question, schema, replies: reply && true, parse: parse && AsyncResource.bind(parse) });
     if (!reply) return this.shields.markEvent(received);
     const handled = received.then((input) => this.replies.handle(input, reply, (error) => this.cancelled && error instanceof Cancelled));
     handled.catch(() => {}); // like every wait, it is not an unhandled rejection
@@ -239,7 +239,9 @@ class Execution extends Transaction {
     try {
       return { ...input, value: parse(input.value ?? null) };
     } catch (error) {
-      const message = String(bounded(`the answer to ${input.event} does not fit the event: ${error instanceof Error ? error.message : error}`, MAX_REJECTION));
+      const reason = `${error instanceof Error ? error.message : error}`;
+      const message = String(bounded(`the answer to ${input.event} does not fit the event: ${reason}`, MAX_REJECTION));
+      this.replies.discard(input.number, reason);
       console.warn(`skipped an answer: ${message}`);
       if (input.ask) this.replies.reject(input.ask, message);
       return undefined;
@@ -253,7 +255,7 @@ class Execution extends Transaction {
     return error ? { error: remoteError(error) } : { value: hasHandler ? input : value };
   }
 
-  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, replies?: boolean, parse?: Convert}} [details] */
+  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}} [details] */
   wait(event, duration, expired, details = {}) {
     const wait = new Wait();
     const unread = event && this.running ? this.unread.get(event) : undefined;

@@ -97,8 +97,8 @@ class Coroutine {
     if (execution.unsent.size) members.push('"more":true');
     else if (this.end && !execution.steps.size) return this.ending(this.end, members);
     const awaits = [];
-    for (const [wait, { event, since, timer, question, replies }] of this.unanswered().slice(0, MAX_AWAITS)) {
-      const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies });
+    for (const [wait, { event, since, timer, question, schema, replies }] of this.unanswered().slice(0, MAX_AWAITS)) {
+      const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies, schema: schema?.() });
       awaits.push(question ? `${text.slice(0, -1)},"question":${question}}` : text);
     }
     const waits = [];
@@ -146,7 +146,7 @@ class Coroutine {
     execution.newWaits.clear();
     execution.tags.beginTurn();
     execution.branches.begin(turn, execution.replaying);
-    execution.replies.made.length = 0;
+    execution.replies.clear();
     this.inputs.push(...(turn.inputs ?? []));
     if (execution.version >= 2 && this.inputs.length > 1) this.inputs = inOrder(this.inputs, execution.version);
     this.postponed = false;

@@ -6,6 +6,7 @@ const worker = require('elasticcode/lib/worker.cjs');
 const { details, failure } = require('./failures.cjs');
 
 const MAX_TRACEBACK = 4096;
+const MAX_REASON = 256;
 const UNANSWERED = { type: 'unanswered', message: 'the function stopped its handler before it replied' };
 
 /** @param {unknown} error */
@@ -20,6 +21,18 @@ class Replies {
   made = [];
   /** The asks that the function has consumed, and to which it has not replied. @type {Set<string>} */
   owed = new Set();
+  /** The JSON of the answers that did not fit in the current turn. @type {string[]} */
+  discarded = [];
+
+  /** Forgets what the last turn has added. */
+  clear() {
+    this.made.length = this.discarded.length = 0;
+  }
+
+  /** Reports an answer that does not fit its event. @param {number | undefined} input @param {string} reason */
+  discard(input, reason) {
+    this.discarded.push(JSON.stringify({ input, reason: reason.slice(0, MAX_REASON) }));
+  }
 
   /** Records that the function has consumed an answer. Without a handler, an ask gets null. @param {string | undefined} ask @param {boolean} hasHandler */
   consume(ask, hasHandler) {
@@ -59,9 +72,10 @@ class Replies {
     for (const ask of this.owed) this.add(ask, `"error":${JSON.stringify(UNANSWERED)}`);
   }
 
-  /** Returns the member of the changes frame, if there are replies. */
+  /** Returns the members of the changes frame for the replies and the discarded answers. */
   members() {
-    return this.made.length ? [`"replies":[${this.made.splice(0)}]`] : [];
+    const replies = this.made.length ? [`"replies":[${this.made.splice(0)}]`] : [];
+    return this.discarded.length ? [...replies, `"discarded":[${this.discarded.splice(0)}]`] : replies;
   }
 }
 

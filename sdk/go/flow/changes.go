@@ -24,6 +24,7 @@ type turnChanges struct {
 	Runtime       string    `json:"runtime"`
 	Version       int       `json:"version"`
 	Items         []raw     `json:"items,omitempty"`
+	Discarded     []misfit  `json:"discarded,omitempty"`
 	Replies       []reply   `json:"replies,omitempty"`
 	Deadline      int64     `json:"deadline,omitempty"`
 	Awaits        []awaited `json:"awaits,omitempty"`
@@ -59,6 +60,13 @@ type awaited struct {
 	Line     string `json:"line"`
 	Question raw    `json:"question,omitempty"`
 	Replies  bool   `json:"replies,omitempty"`
+	Schema   string `json:"schema,omitempty"`
+}
+
+// A misfit is an answer that did not decode.
+type misfit struct {
+	Input  int    `json:"input"`
+	Reason string `json:"reason"`
 }
 
 type request struct {

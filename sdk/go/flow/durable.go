@@ -66,7 +66,8 @@ type Durable struct {
 	postponed bool      // the node may have an older answer than what the wait could return
 	items     []raw     // of this turn
 	itemBytes int
-	replies   []reply // of this turn
+	replies   []reply  // of this turn
+	misfits   []misfit // of this turn
 
 	branches map[string]bool // the results of Patched
 	patches  []string        // the names that this turn records

@@ -4,13 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/sdk/go/internal/api"
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
-const maxEventName = 80 // bytes
+const maxEventName, maxAnswerSchema = 80, 12 << 10 // bytes
 
 // An Event names something that a durable function waits for, with the type of its answers. A call keeps
 // its answers in order until it waits for them. It logs and skips an answer that does not decode.
@@ -19,7 +21,7 @@ type Event[T any] string
 // Next returns a future for the next answer, which it consumes only when a wait selects the future.
 // If the event is refused, the future fails with [ErrRefused].
 func (e Event[T]) Next(d *Durable, options ...Option) Future[T] {
-	return Future[T]{d.nextAnswer(string(e), false, options, func(in input) (any, error) {
+	return Future[T]{d.nextAnswer(string(e), reflect.TypeFor[T](), false, options, func(in input) (any, error) {
 		v := new(T)
 		return v, decode(noBlobs{}, "the answer", in.Value, v)
 	})}
@@ -51,7 +53,7 @@ type Ask[In, Out any] string
 
 // Next is like [Event.Next].
 func (a Ask[In, Out]) Next(d *Durable, options ...Option) Future[Asked[In, Out]] {
-	return Future[Asked[In, Out]]{d.nextAnswer(string(a), true, options, func(in input) (any, error) {
+	return Future[Asked[In, Out]]{d.nextAnswer(string(a), reflect.TypeFor[In](), true, options, func(in input) (any, error) {
 		v := &Asked[In, Out]{id: in.Ask}
 		return v, decode(noBlobs{}, "the answer", in.Value, &v.Value)
 	})}
@@ -160,12 +162,24 @@ func (c *Client) answer(ctx context.Context, method string, to CallID, fields ob
 
 type eventWait struct {
 	awaited
+	answer reflect.Type
 	decode func(input) (any, error)
 }
 
-func (d *Durable) nextAnswer(event string, replies bool, options []Option, decode func(input) (any, error)) *future {
+// answerSchema returns the JSON Schema for an approval's form. An ask has none.
+func (w *eventWait) answerSchema() string {
+	if w.Replies || w.Schema != "" {
+		return w.Schema
+	}
+	if text := mustMarshal(schema.Of(w.answer)); len(text) <= maxAnswerSchema {
+		return string(text)
+	}
+	return "{}"
+}
+
+func (d *Durable) nextAnswer(event string, answer reflect.Type, replies bool, options []Option, decode func(input) (any, error)) *future {
 	line := d.enter()
-	w := &eventWait{awaited{Event: event, Since: d.turn.Time, Line: line, Replies: replies}, decode}
+	w := &eventWait{awaited{Event: event, Since: d.turn.Time, Line: line, Replies: replies}, answer, decode}
 	o, err := readOptions(onWait, options)
 	if err == nil && o.question != nil {
 		w.Question, err = encode(d.blobs(), "the question", o.question, maxStored)
@@ -194,7 +208,9 @@ func (d *Durable) skipMisfits(w *eventWait) (skipped bool) {
 			break
 		}
 		d.Logger().Warn("skipped an answer", "event", w.Event, "error", err)
-		d.replyOnce(d.takeAnswer(w).Ask, nil, err)
+		in := d.takeAnswer(w)
+		d.misfits = append(d.misfits, misfit{in.Number, fmt.Sprintf("%.256v", err)})
+		d.replyOnce(in.Ask, nil, err)
 	}
 	return skipped
 }

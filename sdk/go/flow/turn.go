@@ -147,7 +147,7 @@ func (d *Durable) advance(t turn) error {
 		d.deliver(in)
 	}
 	t.Inputs, t.Requests, t.History = nil, nil, nil
-	d.turn, d.items, d.itemBytes, d.replies, d.patches, d.tags.changes = t, nil, 0, nil, nil, nil
+	d.turn, d.items, d.itemBytes, d.replies, d.misfits, d.patches, d.tags.changes = t, nil, 0, nil, nil, nil, nil
 	if d.end == nil && d.misused() == nil {
 		d.resume()
 	}
@@ -213,7 +213,7 @@ func (d *Durable) deadline() int64 {
 
 // respond returns the response for a new turn, and whether the round continues after it.
 func (d *Durable) respond() (response wire.Response, continues bool) {
-	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies}
+	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits}
 	d.describePatches(t)
 	requests, c := d.takeRequests(), changes{}
 	t.More = len(d.unsent) > 0
@@ -254,7 +254,7 @@ func (d *Durable) describeWait(t *turnChanges) {
 		case f.request != nil && f.request.Number > 0 && len(t.Waits) < maxWaits:
 			t.Waits = append(t.Waits, f.request.Number)
 		case f.event != nil && len(d.answers[f.event.Event]) == 0 && len(t.Awaits) < maxAwaits:
-			f.event.Until = d.nextTimer()
+			f.event.Until, f.event.Schema = d.nextTimer(), f.event.answerSchema()
 			t.Awaits = append(t.Awaits, f.event.awaited)
 		}
 	}

@@ -1,5 +1,5 @@
 /** The field that holds the idempotency key, for each method that starts work. */
-export const keyFields: Record<string, string | undefined> = { "Tasks/Submit": "id", "Tasks/Publish": "id", "Workflows/Rerun": "key" };
+export const keyFields: Record<string, string | undefined> = { "Tasks/Submit": "id", "Tasks/Publish": "id", "Workflows/Rerun": "key", "Tasks/ResolveCall": "key" };
 
 /** The keys of requests that are in flight, or whose response was lost. */
 const unconfirmed = new Map<string, string>();

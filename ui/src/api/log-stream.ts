@@ -12,7 +12,7 @@ const reconnectAfter = 1000;
 
 /** follow yields a call's log output until the call completes. It resumes a stream that breaks after it has started. */
 export async function* follow(id: string, signal: AbortSignal): AsyncGenerator<LogPiece> {
-  const request: FollowRequest = { id };
+  const request: FollowRequest = { id, parse: true };
   for (;;) {
     try {
       for await (const chunk of stream(request, signal)) {

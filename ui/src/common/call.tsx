@@ -75,6 +75,11 @@ export function stateOf(call: CallInfo): string | undefined {
   return approvalsOf(call).length ? "waiting" : call.state;
 }
 
+/** sentTagsOf returns the tags with which to repeat a call. Its code sets the others again. */
+export const sentTagsOf = ({ tags, runTags, setTags }: CallInfo): Pick<CallInfo, "tags" | "runTags"> => ({
+  tags: tags?.filter((tag) => !tag.startsWith("flow.") && !runTags?.includes(tag) && !setTags?.includes(tag)), runTags,
+});
+
 /** waitReasonOf returns what a call waits for. The node would name a call's own workflow only by its ID. */
 export const waitReasonOf = (call: CallInfo): string | undefined => (call.workflow && call.cause === "running" ? waitingForWorkflow : countingFailures(call.waiting, call));
 
@@ -110,6 +115,7 @@ export function CallResult({ of }: { of: CallInfo }) {
       </>
     );
   }
+  if (of.stalled) return <Text className="bad">{firstLine(of.stalled)}</Text>;
   if (of.waiting) return <Text className="muted">{waitReasonOf(of)}</Text>;
   if (of.result !== undefined) return <Text className="mono">{cut(of.result)}</Text>;
   return of.resultSize ? <span className="muted">{Number(of.resultSize).toLocaleString()} bytes</span> : null;

@@ -5,8 +5,8 @@ const labels: Record<string, string> = {
   ordered: "in order", turn: "queued", running: "running", leased: "starting", starting: "starting", no_leader: "no quorum", quota: "quota reached", expected: "not deployed",
 };
 /** Causes that need intervention, and causes that only slow calls down. */
-const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader", "disk_full"]);
-const slow = new Set(["gate", "paused", "socket_paused", "expected", "stopped", "rate_limited", "no_worker", "no_resource", "quota", "retry"]);
+const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader", "disk_full", "stalled", "deadlock"]);
+const slow = new Set(["gate", "paused", "socket_paused", "expected", "stopped", "rate_limited", "no_worker", "no_resource", "quota", "retry", "snoozed", "shared_limit"]);
 
 export const waitingForWorkflow = "waiting for its workflow";
 

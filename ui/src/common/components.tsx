@@ -9,11 +9,11 @@ import { visible } from "./text";
 const icons: Record<string, string> = {
   finished: "✓", failed: "✗", expired: "✗", cancelled: "⊘", running: "●", queued: "…", received: "…", waiting: "◔",
   up: "●", down: "✗", ready: "✓", ok: "✓", starting: "…", building: "…", paused: "‖", stopped: "■", deleting: "⊘", on: "●", off: "■", behind: "…",
-  answered: "✓", over: "✓", "taken over": "✓", refused: "✗", sleeping: "◔", delayed: "◔", stalled: "✗", failing: "✗",
+  answered: "✓", over: "✓", "taken over": "✓", refused: "✗", sleeping: "◔", delayed: "◔", stalled: "✗", failing: "✗", discarded: "✗", snoozed: "◔",
 };
 const tones: Record<string, string> = {
   finished: "good", ready: "good", ok: "good", up: "good", on: "good", failed: "bad", expired: "bad", down: "bad", running: "busy", starting: "warn", building: "warn",
-  paused: "warn", waiting: "warn", behind: "warn", answered: "good", over: "good", refused: "bad", sleeping: "busy", stalled: "bad", failing: "bad",
+  paused: "warn", waiting: "warn", behind: "warn", answered: "good", over: "good", refused: "bad", sleeping: "busy", stalled: "bad", failing: "bad", discarded: "bad",
 };
 
 /** State shows a state with the word that `flowcli` prints for it. */

@@ -29,7 +29,7 @@ export const Box = memo(function Box({ data: { socket, chosen, draftStatus = "",
   const inputs = inputsOf(socket);
   const at = (argument: string): number => Number(socket.inputs?.find((i) => i.argument === argument)?.waiting ?? 0);
   const { health, report, series } = useVitalsOf(socket.name ?? "");
-  const failing = health?.state === "failing";
+  const failing = health?.state === "failing" || health?.state === "stalled";
   const summary = series?.summary ?? {};
   const tone = failing ? "bad" : causeTone(socket.oldest?.cause) === "plain" && health?.state === "backlog" ? "warn" : causeTone(socket.oldest?.cause);
   const attributes = { className: `box ${chosen ? "chosen" : ""} ${draftStatus} ${tone}`, style: { width: boxWidth, height: heightOf(socket) } };
@@ -96,7 +96,7 @@ export const Box = memo(function Box({ data: { socket, chosen, draftStatus = "",
           <span className="warn">partition unavailable</span>
         )}
         {!draftStatus && socket.oldest && <b title={socket.oldest.text}>{causeLabel(socket.oldest.cause)}</b>}
-        {!socket.oldest && failing && <b title={health.reason}>failing</b>}
+        {!socket.oldest && failing && <b title={health.reason}>{health.state}</b>}
       </footer>
     </div>
   );

@@ -1,6 +1,7 @@
 import { createContext, useContext, useEffect, useMemo, useState } from "react";
 import type { MetricSeries, MetricsReport, SocketHealth } from "../api/messages";
 import { useLive } from "../live/live";
+import { healthOf } from "../metrics/health";
 
 /** One request for metrics or health can name this many sockets. */
 const maxSockets = 200;
@@ -25,9 +26,9 @@ export function useVitals(detailed: boolean): Vitals {
     const settle = () => (clearTimeout(timer), void (timer = setTimeout(() => setSockets([...names].sort().slice(0, maxSockets)), settleTime)));
     return (name: string) => (names.add(name), settle(), () => (names.delete(name), settle()));
   });
-  const health = useLive("Metrics/GetHealth", sockets.length > 0 ? { sockets } : undefined, 5000).data?.sockets;
+  const health = useLive("Metrics/GetHealth", sockets.length > 0 ? { sockets } : undefined, 5000).data;
   const report = useLive("Metrics/Query", detailed && sockets.length > 0 ? { since: `-${15 * 60_000_000}`, step: 60, sockets } : undefined, 15_000).data;
-  return useMemo(() => ({ watch, health: health ?? [], report }), [health, report]);
+  return useMemo(() => ({ watch, health: healthOf(health) ?? [], report }), [health, report]);
 }
 
 /** useVitalsOf returns the health and metrics of one box. They are undefined in the editor. */

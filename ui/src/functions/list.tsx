@@ -3,6 +3,7 @@ import { count } from "../common/count";
 import { usePager } from "../common/pager";
 import { useLive } from "../live/live";
 import { FunctionTable } from "../metrics/function-table";
+import { healthOf } from "../metrics/health";
 import { pollInterval, RangePicker, requestOf, useRange } from "../metrics/range";
 import { href, Link, setQuery, useRoute } from "../router";
 import { FunctionPage } from "./page";
@@ -34,7 +35,7 @@ function List({ text }: { text: string }) {
   const live = useLive("Objects/List", { kind: "KIND_SOCKET", rows: pageSize, pageToken, filter: text && `name=${text}` }, 5000);
   const sockets = live.data?.objects?.map(({ name = "" }) => name);
   const metrics = useLive("Metrics/Query", sockets && { ...requestOf(range), sockets }, 3 * pollInterval(range));
-  const health = useLive("Metrics/GetHealth", sockets && { sockets }, 5000).data?.sockets;
+  const health = healthOf(useLive("Metrics/GetHealth", sockets && { sockets }, 5000).data);
   return (
     <LiveData live={live} rows={8}>
       {({ objects, total, nextPageToken }) =>

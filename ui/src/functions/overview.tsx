@@ -26,7 +26,7 @@ export function FunctionOverview({ name, health, processor }: { name: string; he
   return (
     <div className="dashboard">
       <LiveData live={live} rows={10}>{(report) => <Charts report={report} marks={marks} health={health} />}</LiveData>
-      <Steps steps={live.data?.series?.[0]?.steps} />
+      <Steps of={live.data?.series?.[0]} />
       <Errors socket={name} />
       <RecentRuns socket={name} />
     </div>

@@ -14,6 +14,7 @@ import { Text } from "../common/text";
 import { exact, Since } from "../common/time";
 import { useSetTrail } from "../frame/trail";
 import { useLive } from "../live/live";
+import { healthOf } from "../metrics/health";
 import { functionKinds, HealthBadge } from "../metrics/function-table";
 import { RangePicker } from "../metrics/range";
 import { Remedy } from "../pages/call-links";
@@ -44,7 +45,7 @@ function Details({ data }: { data: ObjectResponse }) {
   const socket = flow?.sockets?.find((one) => one.name === name);
   const processor = useLive("Objects/List", socket && { kind: "KIND_PROCESSOR", filter: `name=${socket.processor}` }, 5000).data?.objects?.find(({ id }) => id === spec.processor);
   const report = useLive("Metrics/GetHealth", { sockets: [name] }, 3000).data;
-  const health = report?.sockets?.[0];
+  const health = healthOf(report)?.[0];
   const task = data.related?.find((o) => o.task);
   const { act, problem } = useAction();
   const action = socket?.status === "paused" ? "resume" : socket?.status === "stopped" ? "start" : "pause";
@@ -133,7 +134,7 @@ function Runs({ name }: { name: string }) {
   return (
     <>
       <p><Link to={href("/runs", { socket: name })}>Filter, search, retry or cancel these runs</Link></p>
-      <CallList key={`${ascend}`} request={{ socket: name, rows: 50, results: true, ascend }} filtered={false} />
+      <CallList key={`${ascend}`} request={{ socket: name, rows: 50, results: true, inputs: true, ascend }} filtered={false} />
     </>
   );
 }

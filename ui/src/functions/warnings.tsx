@@ -1,21 +1,25 @@
 import { useState } from "react";
-import type { SocketWarning } from "../api/messages";
+import type { ListCallsRequest, SocketWarning } from "../api/messages";
 import { ActionButton } from "../common/action";
 import { Text } from "../common/text";
-import { RetryNow } from "../pages/calls-actions";
+import { RetryDialog } from "../pages/calls-retry";
+import { href, Link } from "../router";
 
 /** Warnings shows the problems of a function's unfinished calls. A pause is omitted, because the page's header shows it. */
 export function Warnings({ socket, warnings = [] }: { socket: string; warnings: SocketWarning[] | undefined }) {
-  const [retrying, setRetrying] = useState(false);
+  const [retrying, setRetrying] = useState<ListCallsRequest>();
   return (
     <>
-      {warnings.filter(({ kind }) => kind !== "paused").map(({ kind, reason }) => (
+      {warnings.filter(({ kind }) => kind !== "paused").map(({ kind, reason, call }) => (
         <p key={kind} className="headline warn">
           <Text>{reason}</Text>
-          {(kind === "retrying" || kind === "blocked") && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying(true)}>Retry now…</ActionButton>}
+          {(kind === "retrying" || kind === "blocked") && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying({ socket, unfinished: true })}>Retry…</ActionButton>}
+          {kind === "stalled" && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying({ socket, stalled: true })}>Retry…</ActionButton>}
+          {kind === "stalled" && <Link className="cure button" to={href("/runs", { socket, state: "stalled" })}>Show stalled calls</Link>}
+          {call && <Link className="cure button" to={href(`/calls/${call}`)}>Open the call</Link>}
         </p>
       ))}
-      {retrying && <RetryNow targets={{ list: { socket }, find: undefined, selected: [] }} close={() => setRetrying(false)} />}
+      {retrying && <RetryDialog targets={{ list: retrying, find: undefined, selected: [] }} close={() => setRetrying(undefined)} />}
     </>
   );
 }

@@ -8,7 +8,7 @@ import { Sparkline } from "./plot";
 import { useRange } from "./range";
 import { calls, errorRate, errors, formatPercent, intervalsOf, percentile } from "./series";
 
-const healthTones: Record<string, string> = { failing: "bad", backlog: "warn", paused: "warn", healthy: "good" };
+const healthTones: Record<string, string> = { failing: "bad", stalled: "bad", backlog: "warn", paused: "warn", healthy: "good" };
 
 /** HealthBadge shows a function's health as a word. */
 export function HealthBadge({ of }: { of: SocketHealth | undefined }) {

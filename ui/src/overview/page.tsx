@@ -8,6 +8,7 @@ import { perSecond } from "../common/rate";
 import { useLive } from "../live/live";
 import { CallsPlot, outcomes, useDeployments, useTimeline } from "../metrics/charts";
 import { FunctionTable } from "../metrics/function-table";
+import { healthOf } from "../metrics/health";
 import { Legend } from "../metrics/plot";
 import { pollInterval, RangePicker, requestOf, useRange } from "../metrics/range";
 import { CallTable } from "../pages/calls-table";
@@ -67,7 +68,7 @@ function CallsPanel() {
 }
 
 function Latest() {
-  const live = useLive("Tasks/ListCalls", { rows: 10, results: true, roots: true, noTotal: true }, 2000);
+  const live = useLive("Tasks/ListCalls", { rows: 10, results: true, inputs: true, roots: true, noTotal: true }, 2000);
   return (
     <LiveData live={live} rows={10}>
       {({ calls, nextPageToken }) => (calls ? <CallTable calls={calls} /> : nextPageToken ? <p className="muted">The latest calls all belong to older runs.</p> : <p className="muted">No calls yet. Choose one of your <Link to={href("/functions")}>functions</Link> and run it.</p>)}
@@ -90,7 +91,7 @@ function Busiest() {
   const range = useRange();
   const live = useLive("Metrics/Query", { ...requestOf(range), busiest: 8 }, 2 * pollInterval(range));
   const sockets = live.data?.series?.map(({ socket = "" }) => socket).toSorted();
-  const health = useLive("Metrics/GetHealth", sockets && { sockets }, 5000).data?.sockets;
+  const health = healthOf(useLive("Metrics/GetHealth", sockets && { sockets }, 5000).data);
   return (
     <LiveData live={live}>
       {(report) =>

@@ -25,7 +25,7 @@ async function findCalls(socket: string, actor: string, signal: AbortSignal): Pr
   const text = /^[a-z_][\w.@-]*$/i.test(actor) ? `"${actor}"` : actor;
   const calls: CallInfo[] = [];
   for (let [pageToken, pages, scanned] = ["", 1, 0]; ; pages++) {
-    const page = await callApi("Tasks/FindCalls", { socket, text, rows: pages === 1 ? shownCalls : 100, pageToken }, signal);
+    const page = await callApi("Tasks/FindCalls", { socket, text, inputs: true, rows: pages === 1 ? shownCalls : 100, pageToken }, signal);
     calls.push(...(page.calls ?? []).filter(({ mailboxKey }) => mailboxKey === actor));
     pageToken = page.nextPageToken ?? "";
     scanned += Number(page.looked ?? 0);

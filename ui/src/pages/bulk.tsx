@@ -73,7 +73,7 @@ export function Bulk({ title, collect, preview: dryRun, work, question, verb, pa
   return (
     <Dialog title={title} close={close}>
       {state === "looking" && <p role="status">{preview ? `Checking ${preview.done} of ${total}…` : `${found} found…`}</p>}
-      {state === "asking" && <p>{question(total, preview?.done ?? 0)}</p>}
+      {state === "asking" && <p className="wrap">{question(total, preview?.done ?? 0)}</p>}
       {state === "asking" && preview && <Skipped of={preview.skipped} title="These will be skipped:" />}
       {state === "asking" && danger && total > confirmThreshold && (
         <label>

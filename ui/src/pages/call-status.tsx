@@ -1,16 +1,18 @@
-import { useState, type ReactNode } from "react";
-import type { Awaited, CallInfo } from "../api/messages";
+import { useState } from "react";
+import type { Awaited, CallInfo, Explanation } from "../api/messages";
 import { approvalsOf, CallLink, countingFailures, ended, isDurable, isMember, stateOf, waitReasonOf } from "../common/call";
 import { causeTone } from "../common/cause";
 import { Text } from "../common/text";
-import { Time, type Micros } from "../common/time";
 import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
 import { href, Link } from "../router";
 import { flatten, formatDeadline, toMillis, type Row } from "../waterfall/rows";
 import { isToolApproval, ReviewButton, useEventPart } from "../workflow/approvals";
 import { ApprovalDialog } from "../workflow/dialogs";
+import { discardReason } from "../workflow/discarded";
+import { Banner } from "./call-banner";
 import { Remedy, useSocket } from "./call-links";
+import { Stall } from "./call-stall";
 
 /** Request is an approval, with the call that receives the answer. */
 interface Request {
@@ -43,35 +45,18 @@ export function CallStatus({ call, workflow, top }: { call: CallInfo; workflow: 
 function Status({ call, top, review }: { call: CallInfo; top: Row; review: (request: Request) => void }) {
   const state = stateOf(call);
   const [oldest, ...others] = requestsOf(call, top);
-  if (oldest && state !== "paused" && state !== "stalled") return <Approval {...oldest} others={others.length} review={review} />;
-  if (!call.isWorkflow) return <Explained call={call} />;
+  if (call.stalled) return <Stall key={call.id} call={call} />;
+  const approval = oldest && state !== "paused" && <Approval {...oldest} others={others.length} review={review} />;
+  const [stalled, ...alsoStalled] = call.isWorkflow || isDurable(call) ? flatten(top).flatMap((row) => (row.call?.stalled && row.id !== call.id ? [row.call] : [])) : [];
+  if (stalled) return <><Stall key={stalled.id} call={stalled} isStep others={alsoStalled.length} />{approval}</>;
+  if (approval) return approval;
+  // A durable call only knows that it waits for a step. The step knows the limit and its holders.
+  const limited = isDurable(call) && state !== "paused" ? flatten(top).find((row) => row.call?.cause === "shared_limit")?.call : undefined;
+  if (!call.isWorkflow) return <Explained call={limited ?? call} />;
   if (state === "paused") return <Banner tone="warn" title="Paused">Running steps continue, but no new steps start.</Banner>;
   const steps = openSteps(top);
   const step = steps.find(blockedCallOf) ?? steps.find(({ state }) => state !== "sleeping") ?? steps[0];
   return step ? <Step row={step} others={steps.length - 1} /> : <Banner tone="busy" title="Running" since={call.received} />;
-}
-
-interface BannerProps {
-  tone: "busy" | "warn" | "warn approval";
-  title: ReactNode;
-  /** The number of further approvals or steps that the run waits for. */
-  others?: number;
-  since?: Micros;
-  action?: ReactNode;
-  children?: ReactNode;
-}
-
-function Banner({ tone, title, others = 0, since, action, children }: BannerProps) {
-  return (
-    <div className={`headline call-status ${tone}`} role="status" aria-label="Current status">
-      <div>
-        <p>{title}{others > 0 && <span className="muted"> and {others.toLocaleString()} more</span>}</p>
-        {/* Screen readers should not announce every change of a count or a countdown. */}
-        <p className="muted" aria-live="off">{since && <>Since <Time at={since} /></>}{since && children ? " · " : ""}{children}</p>
-      </div>
-      {action}
-    </div>
-  );
 }
 
 function Approval({ call, awaited, others, review }: Request & { others: number; review: (request: Request) => void }) {
@@ -82,7 +67,13 @@ function Approval({ call, awaited, others, review }: Request & { others: number;
   const title = <>Waiting for approval: <b><Text>{part?.heading ?? tool ?? awaited.event}</Text></b></>;
   // An item of a map is approved on the page of the workflow that contains the map.
   const action = !isMember(call) && <ReviewButton call={call} awaited={awaited} answer={() => review({ call, awaited })} />;
-  return <Banner tone="warn approval" title={title} others={others} since={awaited.since} action={action}>{toMillis(awaited.until) > 0 && `expires ${formatDeadline(toMillis(awaited.until))}`}</Banner>;
+  const discarded = discardReason(call, awaited.event);
+  return (
+    <>
+      <Banner tone="warn approval" title={title} others={others} since={awaited.since} action={action}>{toMillis(awaited.until) > 0 && `expires ${formatDeadline(toMillis(awaited.until))}`}</Banner>
+      {discarded !== undefined && <p className="headline bad">The last answer was discarded: <Text>{discarded}</Text></p>}
+    </>
+  );
 }
 
 /** openSteps returns the unfinished calls, maps and sleeps below a row. */
@@ -120,7 +111,21 @@ function Explained({ call }: { call: CallInfo }) {
       <Fix call={call} cause={cause} />
     </>
   );
-  return <Banner tone={cause === "running" ? "busy" : "warn"} title={title} since={since} action={action} />;
+  return <Banner tone={cause === "running" ? "busy" : "warn"} title={title} since={since} action={action}>{why?.sharedLimit && <Holders of={why} />}</Banner>;
+}
+
+const shownHolders = 5;
+
+/** Holders names the shared limit and the key that a call waits for, and links to the calls that hold its places. */
+function Holders({ of: { sharedLimit, limitKey, holders = [] } }: { of: Explanation }) {
+  return (
+    <>
+      Limit <Text className="mono">{sharedLimit}</Text>
+      {limitKey && <>, key <Text className="mono">{limitKey}</Text></>}
+      {holders.slice(0, shownHolders).map((id, i) => <span key={id}>{i === 0 ? " · Held by " : ", "}<CallLink id={id} /></span>)}
+      {holders.length > shownHolders && " and others"}
+    </>
+  );
 }
 
 function Fix({ call, cause }: { call: CallInfo; cause: string | undefined }) {

@@ -1,7 +1,7 @@
 import { useState, type ReactNode } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { CallInfo, FlowSocket } from "../api/messages";
-import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, runTimeOf, shortId, StepParent } from "../common/call";
+import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, runTimeOf, sentTagsOf, shortId, StepParent } from "../common/call";
 import { ActionButton } from "../common/action";
 import { Copy, Empty, ErrorMessage, LiveData, State } from "../common/components";
 import { indentJSON, Text } from "../common/text";
@@ -14,12 +14,14 @@ import { setQuery, href, Link, useRoute } from "../router";
 import { useSetTrail } from "../frame/trail";
 import { WorkflowActions } from "../workflow/actions";
 import { useDefinition } from "../waterfall/graph";
+import { formatDeadline, toMillis } from "../waterfall/rows";
 import { useReturned, useRun } from "../waterfall/run";
 import { RunView } from "../waterfall/view";
 import { RunDialog } from "../run/form";
 import { runCommand } from "../run/snippets";
 import { shortCommit } from "../code/commit";
 import { confirmAction } from "../common/confirmation";
+import { count } from "../common/count";
 import { isJSON } from "../common/json";
 import { CompareCalls } from "./call-compare";
 import { useSocket } from "./call-links";
@@ -117,7 +119,7 @@ function Actions({ call, workflow, socket }: { call: CallInfo; workflow: CallInf
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
       {/* flowcli would send arguments that have no JSON form as one string. */}
       {!call.isWorkflow && !call.asked && isJSON(data) && <Copy text={runCommand(call.socket ?? "", data)} label="Copy as command" />}
-      {sending && <RunDialog verb={retryVerb(call)} socket={call.socket ?? ""} data={data} tags={call.tags?.filter((tag) => !tag.startsWith("flow."))} close={() => setSending(false)} />}
+      {sending && <RunDialog verb={retryVerb(call)} socket={call.socket ?? ""} data={data} {...sentTagsOf(call)} close={() => setSending(false)} />}
       {error && <ErrorMessage error={error} />}
     </div>
   );
@@ -133,6 +135,7 @@ function Row({ name, children }: { name: string; children: ReactNode }) {
 }
 
 function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefined }) {
+  const ordinary = call.tags?.filter((tag) => !call.runTags?.includes(tag) && !call.setTags?.includes(tag));
   return (
     <dl className="details card">
       {!call.isWorkflow && (
@@ -162,7 +165,12 @@ function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
           <Time at={call.finished} /> <span className="muted">{between(call.received, call.finished)} total</span>
         </Row>
       )}
-      {call.tags && <Row name="Tags"><Tags of={call} /></Row>}
+      {call.deadlineAt && !ended(call.state) && <Row name="Deadline">{formatDeadline(toMillis(call.deadlineAt))}</Row>}
+      {!!call.snoozes && <Row name="Snoozed">{count(call.snoozes, "time")}</Row>}
+      {call.sharedLimit && <Row name="Shared limit"><Text>{call.sharedLimit}</Text>{call.limitKey && <Text className="muted">{` key ${call.limitKey}`}</Text>}</Row>}
+      {!!ordinary?.length && <Row name="Tags"><Tags tags={ordinary} /></Row>}
+      {call.runTags && <Row name="Run tags"><Tags tags={call.runTags} /></Row>}
+      {call.setTags && <Row name="Set tags"><Tags tags={call.setTags} /></Row>}
       {call.node && !isDurable(call) && <Row name="Node">{call.node}</Row>}
       {call.traceId && (
         <Row name="Trace">

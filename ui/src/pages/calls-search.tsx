@@ -11,8 +11,17 @@ import { CallTable } from "./calls-table";
 const maxMatches = 50;
 const maxScanned = 200_000;
 
-/** findCalls returns a page of a search. Its key can be an idempotency key, whose calls come first, or a mailbox key such as an actor's ID. */
-export async function findCalls({ key, ...filters }: FindCallsRequest, signal: AbortSignal): Promise<FindCallsResponse> {
+/** Search is a request for a search. The node cannot search only stalled calls, so the console selects them. */
+export type Search = FindCallsRequest & { stalled?: boolean };
+
+/** findCalls returns a page of a search. */
+export async function findCalls({ stalled, ...request }: Search, signal: AbortSignal): Promise<FindCallsResponse> {
+  const page = await findPage(request, signal);
+  return stalled ? { ...page, calls: page.calls?.filter((call) => call.stalled) } : page;
+}
+
+/** findPage sends the requests for a page. The key can be an idempotency key, whose calls come first, or a mailbox key such as an actor's ID. */
+async function findPage({ key, ...filters }: FindCallsRequest, signal: AbortSignal): Promise<FindCallsResponse> {
   if (!key) return callApi("Tasks/FindCalls", filters, signal);
   const [{ calls = [] }, page] = await Promise.all([callApi("Tasks/FindCalls", { key }, signal), callApi("Tasks/FindCalls", { ...filters, mailboxKey: key }, signal)]);
   const keyed = calls.filter((call) => matches(call, filters));
@@ -31,7 +40,7 @@ function matches(call: CallInfo, { states, unfinished, socket, tracking, since, 
 }
 
 /** SearchResults searches calls, newest first, and shows its progress. */
-export function SearchResults({ request }: { request: FindCallsRequest }) {
+export function SearchResults({ request }: { request: Search }) {
   const [calls, setCalls] = useState<CallInfo[]>([]);
   const [looked, setLooked] = useState(0);
   const [total, setTotal] = useState(0);

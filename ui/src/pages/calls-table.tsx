@@ -1,5 +1,6 @@
 import { createContext, useContext } from "react";
 import type { CallInfo } from "../api/messages";
+import { shortCommit } from "../code/commit";
 import { CallLink, ended, isActorCall, CallResult, runTimeOf, stateOf, CallTarget } from "../common/call";
 import { State } from "../common/components";
 import { Text } from "../common/text";
@@ -10,13 +11,15 @@ import { href, Link } from "../router";
 export const Selection = createContext<{ selected: CallInfo[]; select: (calls: CallInfo[]) => void } | undefined>(undefined);
 
 /** Tags shows a call's tags. Each links to the runs that have it. */
-export function Tags({ of }: { of: CallInfo }) {
-  return <span className="tags">{of.tags?.map((tag) => <Link key={tag} className="chip" to={href("/runs", { tag })} title={tag}><Text>{tag}</Text></Link>)}</span>;
+export function Tags({ tags }: { tags: string[] | undefined }) {
+  return <span className="tags">{tags?.map((tag) => <Link key={tag} className="chip" to={href("/runs", { tag })} title={tag}><Text>{tag}</Text></Link>)}</span>;
 }
 
 export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?: string }) {
   const { selected = [], select } = useContext(Selection) ?? {};
   const tagged = calls.some(({ tags }) => tags);
+  const [hasInput, hasVersion] = [calls.some(({ input }) => input), calls.some(({ commit }) => commit)];
+  const wide = hasInput ? "wide half" : "wide";
   return (
     <div className="scroll">
       <table className="calls cards">
@@ -30,7 +33,9 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
             <th>State</th>
             <th>Call</th>
             <th>{what}</th>
+            {hasInput && <th>Input</th>}
             {tagged && <th>Tags</th>}
+            {hasVersion && <th className="version">Version</th>}
             <th>Received</th>
             <th className="number">Duration</th>
             <th className="wide">Result</th>
@@ -57,12 +62,14 @@ export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?
                 <CallTarget of={call} />
                 {what === "Socket" && isActorCall(call) && !call.stepName && <> <Text className="muted mono">{call.mailboxKey}</Text></>}
               </td>
-              {tagged && <td><Tags of={call} /></td>}
+              {hasInput && <td className={wide}>{call.input && <Text className="mono">{call.input}</Text>}</td>}
+              {tagged && <td>{call.tags && <Tags tags={call.tags} />}</td>}
+              {hasVersion && <td className="version">{call.commit && <Text className="mono muted">{shortCommit(call.commit)}</Text>}</td>}
               <td>
                 <Time at={call.received} />
               </td>
               <td className="number">{ended(call.state) ? runTimeOf(call) : <Since at={call.received} />}</td>
-              <td className="wide">
+              <td className={wide}>
                 <CallResult of={call} />
               </td>
             </tr>

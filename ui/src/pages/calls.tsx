@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
-import type { CallInfo, FindCallsRequest, ListCallsRequest, ListCallsResponse } from "../api/messages";
+import type { CallInfo, ListCallsRequest, ListCallsResponse } from "../api/messages";
 import { shortId } from "../common/call";
 import { count } from "../common/count";
 import { Command, Empty, ErrorMessage, LiveData } from "../common/components";
@@ -10,12 +10,12 @@ import { useLive } from "../live/live";
 import { setQuery, href, Link, useRoute } from "../router";
 import { NameFilter, SinceFilter, SocketFilter } from "../common/filters";
 import { CallActions } from "./calls-actions";
-import { SearchResults } from "./calls-search";
+import { SearchResults, type Search } from "./calls-search";
 import { useStableList } from "./calls-stable-list";
 import { CallTable, Selection } from "./calls-table";
 
 const page = 50;
-const states = ["running", "queued", "waiting", "finished", "failed", "expired", "cancelled"];
+const states = ["running", "queued", "waiting", "stalled", "finished", "failed", "expired", "cancelled"];
 
 /** Calls lists calls, newest first. The filters are stored in the URL. */
 export function Calls() {
@@ -25,24 +25,25 @@ export function Calls() {
   const [tag, key] = [chosen("tag"), chosen("key")];
   const [selected, select] = useState<CallInfo[]>([]);
   useEffect(() => select([]), [query.toString()]);
-  const list: ListCallsRequest = { rows: page, results: true, ascend: chosen("order") === "oldest" };
+  const list: ListCallsRequest = { rows: page, results: true, inputs: true, ascend: chosen("order") === "oldest" };
   if (state === "unfinished") list.unfinished = true;
+  else if (state === "stalled") list.stalled = true;
   else if (state) list.states = state.split(",");
   if (socket) list.socket = socket;
   if (run) list.tracking = run;
   if (since) list.since = since;
   if (tag) list.tags = tag.split(/,\s*(?=[^,=]+=)/);
-  // A socket, a run and a key select their calls whatever caused them. The other filters keep the children that
+  // A socket, a run, a key and a stall select their calls whatever caused them. The other filters keep the children that
   // no parent waits for, because the state of a run's first call does not show their failures.
-  const hides = !socket && !run && !key;
+  const hides = !socket && !run && !key && !list.stalled;
   if (hides && chosen("show") !== "all") Object.assign(list, { noTotal: true }, state || tag || text || type || until ? { noSteps: true } : { roots: true });
   // Filtering by text, error, key or end time needs a scan. The other filters use an ordered list.
-  const find: FindCallsRequest | undefined = text || type || until || key ? {} : undefined;
+  const find: Search | undefined = text || type || until || key || (list.stalled && since) ? { inputs: true } : undefined;
   if (find) {
     Object.assign(find, key && { key }, list.tags && { tags: list.tags }, list.noSteps && { noSteps: true });
     Object.assign(find, text && { text }, type && { type }, until && { until }, since && { since }, socket && { socket }, run && { tracking: run });
     if (list.states) find.states = list.states;
-    if (list.unfinished) find.unfinished = true;
+    if (list.unfinished || list.stalled) Object.assign(find, { unfinished: true, stalled: list.stalled });
   }
   const listed = useLive("Tasks/ListCalls", find ? undefined : list, 2000).data;
   const filtered = !!(state || socket || run || since || tag || find);
@@ -181,7 +182,7 @@ function NoCalls({ filtered, gates, request }: { filtered: boolean; gates: strin
         </p>
       )}
       {hidden}
-      {(request.states || request.unfinished) && <RelaxFilter filter="state" label="in any state" request={{ ...request, states: undefined, unfinished: undefined }} />}
+      {(request.states || request.unfinished || request.stalled) && <RelaxFilter filter="state" label="in any state" request={{ ...request, states: undefined, unfinished: undefined, stalled: undefined }} />}
       {request.socket && <RelaxFilter filter="socket" label="at any socket" request={{ ...request, socket: undefined }} />}
       {request.since && <RelaxFilter filter="since" label="at any time" request={{ ...request, since: undefined }} />}
       <button onClick={() => setQuery({ state: "", socket: "", run: "", since: "", tag: "" })}>Show all calls</button>

@@ -21,6 +21,7 @@ interface Props {
   data?: string;
   /** The tags of the call that this one repeats. Without them, an erasure would miss the copy. */
   tags?: string[];
+  runTags?: string[];
   /** sent is called with the ID of the new call. */
   sent: (id: string) => void;
   /** Whether the form takes the focus when it appears. */
@@ -51,7 +52,7 @@ interface Draft {
   json: string | undefined;
 }
 
-function Editor({ verb, socket, data = "", tags, sent, related, focus = true }: Props & { related: ObjectJSON[] }) {
+function Editor({ verb, socket, data = "", tags, runTags, sent, related, focus = true }: Props & { related: ObjectJSON[] }) {
   const task = related.find((o) => o.task)?.task;
   const blank = fieldsOf(related);
   const variadic = related.some(({ argument }) => argument?.kind?.startsWith("VAR_"));
@@ -85,7 +86,7 @@ function Editor({ verb, socket, data = "", tags, sent, related, focus = true }: 
     if (wrong >= 0) return event.currentTarget.querySelectorAll<HTMLElement>(".field :is(input, textarea, select)")[wrong]?.focus();
     const options = new FormData(event.currentTarget);
     const [delay, priority, id] = [Math.round(1000 * Number(options.get("delay"))), Number(options.get("priority")), `${options.get("key")}`.trim()];
-    act(callApi("Tasks/Submit", { socket, ...input, tags, ...(delay && { delay: `${delay}` }), ...(priority && { priority }), ...(id && { id }) }).then((call) => sent(call.id ?? "")));
+    act(callApi("Tasks/Submit", { socket, ...input, tags, runTags, ...(delay && { delay: `${delay}` }), ...(priority && { priority }), ...(id && { id }) }).then((call) => sent(call.id ?? "")));
   };
   return (
     <form ref={form} className="run-form" onSubmit={submit} onKeyDown={(event) => event.key === "Enter" && (event.ctrlKey || event.metaKey) && !busy && (event.preventDefault(), event.currentTarget.requestSubmit())}>

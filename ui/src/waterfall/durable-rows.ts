@@ -12,11 +12,12 @@ export function durableRow(call: CallInfo, { turns = [], pending = [], nextTurn,
   const calls = new Map(run.map((one) => [one.id, one]));
   const end = ended(call.state) ? toMillis(call.finished) : now;
   const outcomes = new Map([...turns.flatMap(({ inputs = [] }) => inputs), ...pending].filter(({ request }) => request).map((input) => [input.request, input]));
+  const discarded = new Map(turns.flatMap((turn) => turn.discarded ?? []).map(({ input, reason }) => [input, { state: "discarded", note: reason }]));
   const children: Row[] = [];
   let timerStart = 0;
   turns.forEach((turn, i) => {
     const [at, deadline, previous, next] = [toMillis(turn.time), toMillis(turn.deadline), turns[i - 1], turns[i + 1]];
-    for (const input of turn.inputs ?? []) if (input.kind === "INPUT_EVENT") children.push({ ...answerRow(input, toMillis((previous ?? turn).time)), line: previous?.line });
+    for (const input of turn.inputs ?? []) if (input.kind === "INPUT_EVENT") children.push({ ...answerRow(input, toMillis((previous ?? turn).time)), ...discarded.get(input.number), line: previous?.line });
     for (const request of turn.requests ?? []) if (request.kind !== "REQUEST_CANCEL") children.push(requestRow(request, at));
     if (turn.deadline !== previous?.deadline) timerStart = at;
     const fired = !!next && deadline <= toMillis(next.time);

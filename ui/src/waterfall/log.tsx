@@ -5,15 +5,14 @@ import type { LogsResponse } from "../api/messages";
 import { ended, failuresOf, isDurable } from "../common/call";
 import { Empty, ErrorMessage, Skeleton } from "../common/components";
 import { download } from "../common/download";
-import { Text, visible } from "../common/text";
 import { useCall } from "../live/call";
 import { appendLines, levels, linesOf, matches, mergeLogs, type LogLine } from "./log-lines";
+import { LogRow } from "./log-row";
 import { isFailed, toMillis, type Row } from "./rows";
 
 /** Only the end of a long log is retained. `flowcli logs` prints all of it. */
 const maxLength = 2_000_000;
 const shownLines = 500;
-const shownLength = 20_000;
 /** The number of calls whose logs are merged. */
 const maxMerged = 50;
 const pollInterval = 2000;
@@ -95,7 +94,7 @@ export function MergedLog({ of }: { of: Row }) {
         const changed = queue.length > 0 || known.size === 0;
         let failure: ApiError | undefined;
         const read = async () => {
-          for (let id; (id = queue.shift()); ) await callApi("Tasks/Logs", { id }, stop.signal).then(known.set.bind(known, id), (e: unknown) => void (failure = toApiError(e)));
+          for (let id; (id = queue.shift()); ) await callApi("Tasks/Logs", { id, parse: true }, stop.signal).then(known.set.bind(known, id), (e: unknown) => void (failure = toApiError(e)));
         };
         await Promise.all([read(), read()]); // the page's other requests need the remaining connections
         if (changed && !stop.signal.aborted) (setLogs(new Map(known)), setError(failure));
@@ -127,8 +126,6 @@ export function MergedLog({ of }: { of: Row }) {
   );
 }
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3, hour12: false });
-
 /** Lines shows a log with a search and a level filter. It follows new lines while it is scrolled to the end. */
 function Lines({ name, lines, over, children }: { name: string; lines: LogLine[]; over: boolean; children: ReactNode }) {
   const [text, setText] = useState("");
@@ -155,13 +152,7 @@ function Lines({ name, lines, over, children }: { name: string; lines: LogLine[]
       <div ref={box} className="long" role="group" aria-label="Log lines" tabIndex={0} onScroll={({ currentTarget: box }) => (following.current = box.scrollHeight - box.scrollTop - box.clientHeight < 8)}>
         {first > 0 && <button className="quiet" onClick={() => setLimit(limit + 4 * shownLines)}>Show earlier lines ({first.toLocaleString()} hidden)</button>}
         {found.length === 0 && <span className="muted">No matching lines</span>}
-        {found.slice(first).map((line, i) => (
-          <div key={first + i} className={levels.indexOf(line.level ?? "") >= 3 ? "error" : line.level === "WARNING" ? "warning" : undefined}>
-            <span className="muted">{line.time ? clock.format(line.time) : ""}</span>
-            <Text className="muted">{line.step}</Text>
-            <pre dir="auto">{visible(line.text.slice(0, shownLength).replace(/\n$/, ""))}{line.text.length > shownLength && "… (download the log to see the whole line)"}</pre>
-          </div>
-        ))}
+        {found.slice(first).map((line, i) => <LogRow key={`${first + i} ${line.time}`} line={line} />)}
       </div>
     </div>
   );

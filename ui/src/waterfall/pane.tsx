@@ -78,6 +78,7 @@ function Input({ call }: { call: CallInfo }) {
 
 function Output({ call }: { call: CallInfo }) {
   const socket = useSocket(call);
+  const last = call.error?.type === "deadline" ? call.error.cause : ended(call.state) ? undefined : call.lastError;
   const artifacts = call.artifacts && <><h3>Artifacts</h3><Blobs json={call.artifacts} /></>;
   return (
     <>
@@ -85,6 +86,7 @@ function Output({ call }: { call: CallInfo }) {
       {call.error && <Traceback>{call.error.traceback || `${call.error.type}: ${call.error.message}`}</Traceback>}
       {call.error && socket && <Frames call={call} socket={socket} />}
       {!ended(call.state) && <p className="muted">No result yet.</p>}
+      {last && <><h3>Last error</h3><Traceback>{last.traceback || `${last.type}: ${last.message}`}</Traceback></>}
       {call.state !== "finished" && artifacts}
       {call.output && <><h3>Output argument</h3><Blobs json={call.output} /><Value json={call.output} /></>}
       {call.progress && !call.isWorkflow && !call.workflow && <ProgressReport of={call.progress} last={ended(call.state)} />}

@@ -5,7 +5,7 @@ import type { Micros } from "../common/time";
 import type { Interval } from "./scale";
 
 /** The kinds of segment, with their names in the legend. */
-export const segmentNames = { queued: "Queued", running: "Running", finished: "Finished", failed: "Failed", backoff: "Retry backoff", waiting: "Waiting", cancelled: "Cancelled" };
+export const segmentNames = { queued: "Queued", running: "Running", finished: "Finished", failed: "Failed", backoff: "Retry backoff", snoozed: "Snoozed", waiting: "Waiting", cancelled: "Cancelled" };
 
 /** Segment is a stretch of a row's bar. */
 export interface Segment extends Interval {
@@ -57,6 +57,7 @@ const endOf = (call: CallInfo, now: number): number => Math.max(toMillis(call.re
 export function segmentsOf(call: CallInfo, now: number): Segment[] {
   const segments: Segment[] = [];
   let from = toMillis(call.received);
+  let held = false; // the last attempt has snoozed or stalled
   const add = (kind: Segment["kind"], to: number, rest: Partial<Segment> = {}) => {
     segments.push({ kind, from, to: Math.max(to, from), ...rest });
     from = Math.max(to, from);
@@ -64,7 +65,7 @@ export function segmentsOf(call: CallInfo, now: number): Segment[] {
   const wait = (to: number, note?: string) => {
     const last = segments.at(-1);
     if (last && !last.attempt) last.to = from = Math.max(to, from); // the call was waiting already
-    else add(last?.kind === "failed" ? "backoff" : "queued", to, { note });
+    else add(held ? "waiting" : last?.kind === "failed" ? "backoff" : "queued", to, { note });
   };
   const label = (event: Event): string => `${failuresOf(call) ? `attempt ${event.attempt ?? 1}` : "execution"}${event.node ? ` on ${event.node}` : ""}`;
   // The turns of a durable function are not attempts.
@@ -73,7 +74,10 @@ export function segmentsOf(call: CallInfo, now: number): Segment[] {
   for (const event of call.events ?? []) {
     if (event.name === "prerun") {
       wait(toMillis(event.time), isActorCall(call) && segments.length === 0 ? `waiting for actor ${call.mailboxKey}` : undefined);
-      running = event;
+      [running, held] = [event, false];
+    } else if (running && (event.name === "snooze" || event.name === "stalled")) {
+      add(event.name === "snooze" ? "snoozed" : "failed", toMillis(event.time), { attempt: label(running), note: event.note });
+      [running, held] = [undefined, true];
     } else if (running && event.name === "release") {
       running = undefined; // the slot returned the call, so this time counts as waiting
     } else if (running && ["postrun", "retry", "lost", "cancel"].includes(event.name ?? "")) {
@@ -111,7 +115,7 @@ export function callRow(call: CallInfo, now: number): Row {
   const segments = segmentsOf(call, now);
   const attempts = segments.filter(({ attempt }) => attempt).length;
   const error = call.error && call.state !== "cancelled" ? `${call.error.type}: ${firstLine(call.error.message)}` : undefined;
-  const note = error ?? (attempts > 1 ? count(attempts, "attempt") : call.state === "running" ? undefined : waitReasonOf(call));
+  const note = error ?? (call.stalled ? firstLine(call.stalled) : attempts > 1 && call.cause !== "snoozed" && call.cause !== "shared_limit" ? count(attempts, "attempt") : call.state === "running" ? undefined : waitReasonOf(call));
   const actor = isActorCall(call) && !call.stepName ? call.mailboxKey : undefined;
   return { key: call.id ?? "", id: call.id, call, name: call.stepName ?? call.socket ?? "", actor, state: stateOf(call) ?? "", note, segments, children: [] };
 }

@@ -31,11 +31,12 @@ export function RunView({ call, workflow, run: { top, loading, partial, error },
   const failed = failedStepOf(top);
   const row = chosen ?? (query.has("row") ? top : (failed ?? top));
   const tab = Object.keys(paneTabs).find((key) => key === query.get("pane")) ?? (query.get("tab") === "log" ? "log" : ""); // earlier releases linked to ?tab=log
+  const wide = query.get("wide") === "yes";
   const owner = workflow ?? call;
   const select = ({ key }: Row) => setQuery({ row: key }, true);
   const review = ({ awaited }: Row) => awaited && <ReviewButton call={owner} awaited={awaited} answer={setAwaited} />;
   return (
-    <div className={chosen ? "run-view chosen" : "run-view"}>
+    <div className={`run-view${chosen ? " chosen" : ""}${wide ? " full-width" : ""}`}>
       <div>
         {graph ? <RunGraph definition={graph} top={top} selected={row} select={select} /> : <Waterfall top={top} selected={row} revealed={failed} select={select} review={review} />}
         {loading && <p className="muted" role="status">Loading the calls of this run…</p>}
@@ -51,6 +52,7 @@ export function RunView({ call, workflow, run: { top, loading, partial, error },
       <Pane row={row} page={call.id} tab={tab} setTab={(pane) => setQuery({ pane }, true)}>
         {graph && review(row)}
         {workflow && ended(workflow.state) && row.path && <button title="Start a new workflow from this part" onClick={() => setRerunFrom(row.path)}>{retryVerb(workflow)} from here…</button>}
+        <button className="quiet widen" aria-pressed={wide} onClick={() => setQuery({ wide: wide ? "" : "yes" }, true)}>Full width</button>
         {(chosen || row !== top) && <button className="icon" aria-label="Close" title="Show the whole run" onClick={() => setQuery({ row: failed ? "none" : "" }, true)}><IconClose /></button>}
       </Pane>
       {rerunFrom !== undefined && <RerunDialog call={owner} from={rerunFrom} close={() => setRerunFrom(undefined)} />}

@@ -122,7 +122,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
       {view !== "" && (
         <div className="tab-page">
           {view === "yaml" && <YamlTab draft={draft} readOnly={readOnly} setPending={setPending} />}
-          {view === "runs" && <CallList request={{ socket: name, rows: 50, results: true, ascend: query.get("order") === "oldest" }} filtered={false} />}
+          {view === "runs" && <CallList request={{ socket: name, rows: 50, results: true, inputs: true, ascend: query.get("order") === "oldest" }} filtered={false} />}
           {view === "metrics" && <><div className="filters"><RangePicker /></div><FunctionOverview name={name} health={undefined} processor={processor} /></>}
           {view === "triggers" && <TriggersTab name={name} processor={processor} />}
         </div>

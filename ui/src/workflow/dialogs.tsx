@@ -1,19 +1,20 @@
-import { useState } from "react";
+import { useRef, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { Awaited, CallInfo, SubmitResponse } from "../api/messages";
 import { refresh } from "../live/live";
 import { useOnce } from "../live/query";
-import { retryVerb } from "../common/call";
+import { retryVerb, sentTagsOf } from "../common/call";
 import { Dialog, ErrorMessage } from "../common/components";
 import { DataView } from "../common/data-view";
-import { asJSON } from "../common/json";
+import { asJSON, isJSON } from "../common/json";
 import { fromBase64, Text } from "../common/text";
 import { TextArea } from "../common/text-area";
 import { navigate, href } from "../router";
-import { errorOf, inputOf } from "../run/fields";
+import { errorOf } from "../run/fields";
 import { FieldInput } from "../run/form";
-import { answerFields } from "./answer-form";
+import { objectForm, typedForm } from "./answer-form";
 import { hasValue, isToolApproval, useEventPart } from "./approvals";
+import { awaitDiscard } from "./discarded";
 import { useSavedDefinition } from "./saved";
 
 /** ApprovalDialog approves an event that a workflow waits for, or rejects it, which fails the part. It is not a form, so Enter does neither. */
@@ -24,19 +25,38 @@ export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; await
   const [error, setError] = useState<ApiError>();
   const [busy, setBusy] = useState(false);
   const rejecting = reason.trim() !== "";
-  const question = useOnce("Workflows/GetQuestion", hasValue(call, awaited) ? { id, event: awaited.event ?? "", path: awaited.path ?? "" } : undefined);
-  const { part, ready } = useEventPart(call, awaited);
+  const question = useOnce("Workflows/GetQuestion", hasValue(call, awaited) || awaited.hasSchema ? { id, event: awaited.event ?? "", path: awaited.path ?? "" } : undefined);
+  const { part, ready: hasPart } = useEventPart(call, awaited);
+  const ready = hasPart && (!awaited.hasSchema || !!question.data || !!question.error);
+  const [discarded, setDiscarded] = useState<string>();
+  const [checking, setChecking] = useState(false);
+  const footer = useRef<HTMLElement>(null); // null once the dialog has closed
+  // A form cannot express every value, such as an empty string or null.
+  const [raw, setRaw] = useState(false);
+  const schema = question.data?.schema ?? "";
+  const form = isJSON(schema) ? typedForm(JSON.parse(schema)) : objectForm(part?.form);
   const ignored = !!part && !part.usesAnswer;
   const [texts, setTexts] = useState<Record<number, string>>({});
   const [checked, setChecked] = useState(false);
-  const fields = answerFields(part?.form).map((field, i) => ({ ...field, text: texts[i] ?? "" }));
-  const value = fields.length > 0 ? inputOf(fields).data : data.trim() ? asJSON(data) : undefined;
+  const fields = (raw ? [] : form.fields).map((field, i) => ({ ...field, text: texts[i] ?? "" }));
+  const value = fields.length > 0 ? form.encode(fields) : data.trim() ? asJSON(data) : undefined;
   const answer = (refuse: boolean) => {
     if (!refuse && fields.some((field) => errorOf(field, fields))) return setChecked(true);
     setError(undefined);
+    setDiscarded(undefined);
     setBusy(true);
     callApi("Workflows/Answer", { id, event: awaited.event ?? "", path: awaited.path ?? "", ...(refuse ? { refuse, reason } : { data: value }) }).then(
-      () => (refresh(), close()),
+      async (answered) => {
+        const typed = !!awaited.hasSchema && !refuse;
+        setChecking(typed);
+        const why = typed ? await awaitDiscard(answered, awaited.event, () => !!footer.current) : undefined;
+        refresh();
+        if (!footer.current) return;
+        if (why === undefined) return close();
+        setDiscarded(why);
+        setChecking(false);
+        setBusy(false);
+      },
       (e: unknown) => (setError(toApiError(e)), setBusy(false)),
     );
   };
@@ -58,16 +78,19 @@ export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; await
           <textarea rows={3} spellCheck={false} value={data} onChange={(event) => setData(event.target.value)} autoFocus />
         </label>
       )}
+      {schema && form.fields.length > 0 && <p><button className="quiet" onClick={() => setRaw(!raw)}>{raw ? "Use the form" : "Enter JSON instead"}</button></p>}
       {ignored && <p className="muted">Approving passes on the value under review unchanged.{fields.length > 0 && " Later steps do not receive the fields above."}</p>}
       <label>
         Reason for rejecting (optional)
         <TextArea value={reason} change={setReason} placeholder="too expensive" />
       </label>
       {rejecting && <p className="muted">Clear the reason to approve.</p>}
+      {checking && <p className="muted" role="status">The answer was sent. Waiting for the function to check it…</p>}
+      {discarded !== undefined && <p className="headline bad" role="alert">The function discarded this answer: <Text>{discarded}</Text></p>}
       {error && <ErrorMessage error={error} />}
       {error?.temporary && <p className="warn">Your decision may have been accepted. Check the workflow before you send it again.</p>}
-      <footer>
-        <button onClick={close}>Cancel</button>
+      <footer ref={footer}>
+        <button onClick={close}>{checking ? "Close" : "Cancel"}</button>
         <button className="danger" disabled={busy} onClick={() => answer(true)}>
           Reject
         </button>
@@ -91,7 +114,7 @@ export function RerunDialog({ call, from, close }: { call: CallInfo; from: strin
   const rerun = () => {
     setError(undefined);
     const positional = data.trim() ? [data] : (call.arguments?.positional ?? []).slice(1).map(fromBase64);
-    (runsSaved ? callApi("Tasks/Submit", { socket: call.name, positional, tags: call.tags }) : callApi("Workflows/Rerun", { id: call.id, from, ...(data.trim() ? { data } : {}) })).then(
+    (runsSaved ? callApi("Tasks/Submit", { socket: call.name, positional, ...sentTagsOf(call) }) : callApi("Workflows/Rerun", { id: call.id, from, ...(data.trim() ? { data } : {}) })).then(
       (sent) => (sent.warning ? setWarned(sent) : show(sent)),
       (e: unknown) => setError(toApiError(e)),
     );

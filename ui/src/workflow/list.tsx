@@ -21,7 +21,7 @@ const views: [key: string, name: string, request: ListCallsRequest][] = [
 export function Workflows() {
   const state = useRoute().query.get("state") ?? "";
   const chosen = views.find(([key]) => key === state)?.[2] ?? {};
-  const request: ListCallsRequest = { workflows: true, rows: 100, results: true, ...chosen };
+  const request: ListCallsRequest = { workflows: true, rows: 100, results: true, inputs: true, ...chosen };
   const live = useLive("Tasks/ListCalls", request, 2000);
   const awaiting = useLive("Tasks/ListCalls", { awaiting: true, rows: 1 }, 3000);
   return (

@@ -61,6 +61,9 @@ func (f *Filter) DefineTag(cmd *cobra.Command) {
 	cmd.Flags().Var(&f.tags, "tag", "filter by tag, such as order=7; repeat the flag to select calls that have all of the tags")
 }
 
+// Tags returns the values of --tag.
+func (f *Filter) Tags() []string { return f.tags.Items }
+
 func (f *Filter) given() bool {
 	return f.Search.given() || f.since.Text != "" || f.Unfinished || f.Stalled || f.Tracking != "" || f.Task != "" || f.Socket != "" || len(f.States)+len(f.tags.Items) > 0
 }
@@ -85,7 +88,7 @@ func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error
 		}
 		request.Socket = socket
 	}
-	if f.Search.given() || f.Stalled && (request.Since != 0 || len(f.States) > 0) {
+	if f.Search.given() || f.Search.actor != nil || f.Stalled && (request.Since != 0 || len(f.States) > 0) {
 		return &Query{request, &f.Search}, nil
 	}
 	return &Query{request, nil}, nil

@@ -140,6 +140,9 @@ func timelineRows(c *cli.CLI, j *messages.Journal, hidden int) (rows [][]string)
 		for _, input := range turn.Inputs {
 			events = append(events, []string{inputText(c, input, requests[input.Request]), "", ""})
 		}
+		for _, d := range turn.Discarded {
+			events = append(events, []string{"answer discarded: " + d.Reason, "", ""})
+		}
 		for _, r := range turn.Requests {
 			events = append(events, []string{requestText(r, requests[r.Of]), r.Line, childID(c, r.Call)})
 		}
@@ -259,7 +262,12 @@ func waitText(call *messages.CallInfo, turn *messages.Turn, last bool) string {
 
 // JournalDocument returns a durable call with its journal.
 func JournalDocument(j *messages.Journal) document.Object {
-	turns := []document.Object{}
+	turns, discarded := []document.Object{}, map[uint32]string{}
+	for _, turn := range j.Turns {
+		for _, d := range turn.Discarded {
+			discarded[d.Input] = d.Reason
+		}
+	}
 	for _, turn := range j.Turns {
 		requests := []document.Object{}
 		for _, r := range turn.Requests {
@@ -274,7 +282,7 @@ func JournalDocument(j *messages.Journal) document.Object {
 			requests = append(requests, request)
 		}
 		turns = append(turns, document.Object{{Name: "number", Value: turn.Number}, {Name: "time", Value: view.Clock(turn.Time)},
-			{Name: "inputs", Value: inputDocuments(turn.Inputs)}, {Name: "requests", Value: requests},
+			{Name: "inputs", Value: inputDocuments(turn.Inputs, discarded)}, {Name: "requests", Value: requests},
 			{Name: "deadline", Value: document.OrNull(view.Clock(max(turn.Deadline, 0)))}, {Name: "line", Value: document.OrNull(turn.Line)}})
 	}
 	return append(view.CallDocument(j.Call), document.Member{Name: "journal", Value: document.Object{
@@ -283,11 +291,11 @@ func JournalDocument(j *messages.Journal) document.Object {
 		{Name: "unread_events", Value: j.UnreadEvents}, {Name: "open_children", Value: j.OpenChildren}, {Name: "cancelling", Value: j.Cancelling},
 		{Name: "upgrading", Value: j.Upgrading}, {Name: "upgrade_error", Value: document.OrNull(j.UpgradeError)},
 		{Name: "rerun_of", Value: document.OrNull(j.RerunOf)}, {Name: "again", Value: document.OrNull(j.Again)},
-		{Name: "turns", Value: turns}, {Name: "pending", Value: inputDocuments(j.Pending)}, {Name: "unread", Value: inputDocuments(j.Unread)},
+		{Name: "turns", Value: turns}, {Name: "pending", Value: inputDocuments(j.Pending, nil)}, {Name: "unread", Value: inputDocuments(j.Unread, nil)},
 	}})
 }
 
-func inputDocuments(inputs []*messages.TurnInput) []document.Object {
+func inputDocuments(inputs []*messages.TurnInput, discarded map[uint32]string) []document.Object {
 	list := []document.Object{}
 	for _, input := range inputs {
 		d := document.Object{{Name: "kind", Value: strings.ToLower(strings.TrimPrefix(input.Kind.String(), "INPUT_"))}, {Name: "time", Value: view.Clock(input.Time)}}
@@ -298,6 +306,9 @@ func inputDocuments(inputs []*messages.TurnInput) []document.Object {
 			d = append(d, document.Member{Name: "event", Value: input.Event}, document.Member{Name: "by", Value: document.OrNull(input.By)})
 		case messages.InputKind_INPUT_CANCEL:
 			d = append(d, document.Member{Name: "reason", Value: document.OrNull(input.Reason)})
+		}
+		if reason, ok := discarded[input.Number]; ok {
+			d = append(d, document.Member{Name: "discarded", Value: reason})
 		}
 		if len(input.Value) > 0 {
 			d = append(d, document.Member{Name: "value", Value: json.RawMessage(input.Value)})

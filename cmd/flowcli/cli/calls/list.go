@@ -26,6 +26,7 @@ type ListFlags struct {
 	atLeast    bool // the total that was found is not that of all
 	ID         string
 	Name       string // only workflows of this name
+	Actor      string // PROCESSOR.CLASS/ID
 }
 
 func List(ctx context.Context, c *cli.CLI, f *ListFlags) error {
@@ -39,10 +40,7 @@ func List(ctx context.Context, c *cli.CLI, f *ListFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.Tracking, err = ResolveRun(ctx, c, net, f.Tracking); err != nil {
-		return err
-	}
-	if f.ID, err = ExpandID(ctx, net, f.ID); err != nil {
+	if err := f.resolve(ctx, c, net); err != nil {
 		return err
 	}
 	if f.All && c.WantsAllRows() && (f.ID == "" || f.ID == NoValue) {
@@ -73,6 +71,21 @@ func List(ctx context.Context, c *cli.CLI, f *ListFlags) error {
 		c.Notef("to list the calls of socket %s, whose IDs also work with `workflow show`, run: flowcli ls calls --socket %[1]s", f.Name)
 	}
 	return nil
+}
+
+// resolve looks up the run, the call and the actor that the flags name.
+func (f *ListFlags) resolve(ctx context.Context, c *cli.CLI, net *client.Client) (err error) {
+	if f.Tracking, err = ResolveRun(ctx, c, net, f.Tracking); err != nil {
+		return err
+	}
+	if f.ID, err = ExpandID(ctx, net, f.ID); err != nil || f.Actor == "" {
+		return err
+	}
+	if f.Ascend {
+		return messages.Errorf(messages.Invalid, "list calls", "--ascend", "this flag cannot be used with --actor, because searches always list the newest calls first")
+	}
+	f.Search.actor, err = cli.FindActor(ctx, c, net, f.Actor)
+	return err
 }
 
 // PrintIDs prints the IDs of a page's calls, a line each.

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +22,7 @@ const searchRows = 100
 type Search struct {
 	text, kind string
 	until      flagvalue.Since
+	actor      *cli.Actor // nil selects the calls of all actors and functions
 }
 
 func (s *Search) Define(cmd *cobra.Command) {
@@ -51,7 +53,7 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,
 		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows}
 	for {
-		page, err := net.FindCalls(ctx, request)
+		page, err := wanted.find(ctx, net, request)
 		if err != nil {
 			return err
 		}
@@ -67,6 +69,21 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 			c.Notef("searched %d of about %d calls, back to %s", looked, max(page.Total, looked), view.Clock(page.Reached))
 		}
 	}
+}
+
+// find returns the next page of a search. Nodes select an actor's calls only by its ID, which actors of
+// other classes can share.
+func (q *Query) find(ctx context.Context, net *client.Client, request *messages.FindCallsRequest) (*messages.FindCallsResponse, error) {
+	actor := q.Search.actor
+	if actor == nil {
+		return net.FindCalls(ctx, request)
+	}
+	request.MailboxKey, request.Tags = actor.ID, q.Tags
+	page, err := net.FindCalls(ctx, request)
+	if err == nil {
+		page.Calls = slices.DeleteFunc(page.Calls, func(call *messages.CallInfo) bool { return !actor.HasCall(call) })
+	}
+	return page, err
 }
 
 // errPageFull ends a search once a page is full.

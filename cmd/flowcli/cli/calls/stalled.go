@@ -32,6 +32,7 @@ func (q *Query) selectsStalled(call *messages.CallInfo) bool {
 	until := q.Search.until.Micros()
 	return call.Received >= q.Since && (until == 0 || call.Received < until) &&
 		(len(q.States) == 0 || slices.ContainsFunc(q.States, func(state string) bool { return strings.EqualFold(state, call.State) })) &&
+		(q.Search.actor == nil || q.Search.actor.HasCall(call)) &&
 		(q.Search.kind == "" || call.LastError.IsA(q.Search.kind))
 }
 

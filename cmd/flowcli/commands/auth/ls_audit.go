@@ -2,11 +2,14 @@ package auth
 
 import (
 	"cmp"
+	"context"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
@@ -35,6 +38,7 @@ authentication), user names are not verified.`,
 	flags.Var(since, "since", "show changes since this time, such as 90min, 7d or 2026-01-31")
 	who := flags.String("who", "", "filter by the user who made the change")
 	object := flags.String("object", "", "filter by object name or ID")
+	actor := flags.String("actor", "", "show only edits of this actor's state and mailbox, as PROCESSOR.CLASS/ID")
 	rows := flags.Int("rows", cli.DefaultRows, "number of rows to show, up to 1000; if omitted, jsonl and csv output include all rows")
 	argv.Short(flags, "rows", "r")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -50,6 +54,9 @@ authentication), user names are not verified.`,
 		}
 		request := &messages.ListAuditRequest{Since: since.Micros(), User: *who, Name: command.ObjectName(cmp.Or(*object, strings.Join(args, ""))), Rows: int32(*rows)}
 		all := c.WantsAllRows() && !cmd.Flag("rows").Changed
+		if *actor != "" {
+			return showActorAudit(cmd.Context(), c, net, request, *actor, all)
+		}
 		if all {
 			request.Rows = messages.MaxPageRows
 		}
@@ -58,11 +65,11 @@ authentication), user names are not verified.`,
 			if err != nil {
 				return err
 			}
-			if err := showAudit(c, found); err != nil || found.NextPageToken == "" {
+			if err := showAudit(c, found.Changes, found.NextPageToken != ""); err != nil || found.NextPageToken == "" {
 				return err
 			}
 			if !all {
-				c.Notef("more rows are available; use --rows up to %d, or -o jsonl for all rows", messages.MaxPageRows)
+				c.Notef(moreAudit, messages.MaxPageRows)
 				return nil
 			}
 			request.PageToken = found.NextPageToken
@@ -71,16 +78,43 @@ authentication), user names are not verified.`,
 	return cmd
 }
 
-func showAudit(c *cli.CLI, found *messages.ListAuditResponse) error {
+// showActorAudit scans the audit log for an actor's records. It shows request.Rows of them, or all.
+func showActorAudit(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.ListAuditRequest, name string, all bool) error {
+	actor, err := cli.FindActor(ctx, c, net, name)
+	if err != nil {
+		return err
+	}
+	var found []*messages.Audited
+	rows := int(request.Rows)
+	for request.Rows = messages.MaxPageRows; all || len(found) <= rows; {
+		page, err := net.Audit(ctx, request)
+		if err != nil {
+			return err
+		}
+		found = append(found, slices.DeleteFunc(page.Changes, func(r *messages.Audited) bool { return !actor.HasRecord(r) })...)
+		if request.PageToken = page.NextPageToken; request.PageToken == "" {
+			break
+		}
+	}
+	if all || len(found) <= rows {
+		return showAudit(c, found, false)
+	}
+	defer c.Notef(moreAudit, messages.MaxPageRows)
+	return showAudit(c, found[:rows], true)
+}
+
+const moreAudit = "more rows are available; use --rows up to %d, or -o jsonl for all rows"
+
+func showAudit(c *cli.CLI, records []*messages.Audited, more bool) error {
 	if c.Structured() {
 		list := []document.Object{}
-		for _, r := range found.Changes {
+		for _, r := range records {
 			list = append(list, auditDocument(r))
 		}
-		return c.WriteList(list, document.Object{{Name: "audit", Value: list}, {Name: "more", Value: found.NextPageToken != ""}})
+		return c.WriteList(list, document.Object{{Name: "audit", Value: list}, {Name: "more", Value: more}})
 	}
 	var rows [][]string
-	for _, r := range found.Changes {
+	for _, r := range records {
 		from := r.Address
 		if r.Token != "" {
 			from = strings.TrimPrefix(from+", token "+r.Token, ", ") // a node's record has no address

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -11,8 +12,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 const logTimeLayout = "2006-01-02T15:04:05.000Z"
@@ -30,6 +33,12 @@ func (v *logView) define(flags *pflag.FlagSet) {
 	flags.Var(&v.level, "level", "show only log records of this level or above: debug, info, warning, error or critical")
 	flags.BoolVar(&v.times, "times", false, "start each log record with its time in UTC")
 	flags.BoolVar(&v.json, "json", false, "print one JSON object for each log record, and for each line of other output")
+}
+
+func (v *logView) needsRecords() bool { return v.level != "" || v.times || v.json }
+
+func (v *logView) read(ctx context.Context, net *client.Client, id string) (*messages.LogsResponse, error) {
+	return client.Ask(ctx, net, messagesconnect.TasksClient.Logs, &messages.LogsRequest{Id: id, Attempt: v.attempt, Parse: v.needsRecords()})
 }
 
 // logLevel is one of messages.LogLevels, or empty.
@@ -81,7 +90,7 @@ func (v *logView) entries(text string, marks []*messages.LogMark) iter.Seq2[stri
 func (v *logView) text(text string, marks []*messages.LogMark) string {
 	var b strings.Builder
 	for entry, m := range v.entries(text, marks) {
-		if v.times && m != nil {
+		if v.times && m.GetTime() != 0 {
 			b.WriteString(logTime(m) + " ")
 		}
 		b.WriteString(entry)
@@ -93,13 +102,19 @@ func (v *logView) text(text string, marks []*messages.LogMark) string {
 func (v *logView) writeJSON(w io.Writer, call string, attempt uint32, text string, marks []*messages.LogMark) error {
 	for entry, m := range v.entries(text, marks) {
 		d := document.Object{{Name: "call", Value: call}, {Name: "attempt", Value: attempt}}
-		if m != nil {
-			d = append(d, document.Object{{Name: "time", Value: logTime(m)}, {Name: "level", Value: m.Level}}...)
+		if m.GetTime() != 0 {
+			d = append(d, document.Member{Name: "time", Value: logTime(m)})
+		}
+		if m.GetLevel() != "" {
+			d = append(d, document.Member{Name: "level", Value: m.Level})
 		}
 		if m.GetLogger() != "" {
 			d = append(d, document.Member{Name: "logger", Value: m.Logger})
 		}
 		d = append(d, document.Member{Name: "text", Value: strings.TrimSuffix(entry, "\n")})
+		if m.GetMessage() != "" {
+			d = append(d, document.Member{Name: "message", Value: m.GetMessage()})
+		}
 		if m.GetFields() != "" {
 			d = append(d, document.Member{Name: "fields", Value: json.RawMessage(m.Fields)})
 		}

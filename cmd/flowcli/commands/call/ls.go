@@ -146,6 +146,7 @@ flowcli ls calls --text "order 17" --since 2026-01-31`,
 	flags.StringVar(&f.Tracking, "tracking", "", "filter by tracking ID, which a call shares with all calls that it triggers; without a value, add a column with the tracking ID")
 	flags.StringVar(&f.Task, "task", "", "filter by task; without a value, add a column for the function")
 	flags.StringVar(&f.Socket, "socket", "", "filter by socket")
+	flags.StringVar(&f.Actor, "actor", "", "filter by actor, as PROCESSOR.CLASS/ID")
 	f.DefineSince(cmd)
 	f.DefineTag(cmd)
 	flags.BoolVar(&f.Stalled, "stalled", false, "select only calls and steps that have stalled")

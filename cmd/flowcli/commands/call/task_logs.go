@@ -40,9 +40,9 @@ matching calls.
 --follow streams the output of the running attempt until the call completes. If you read
 the stream too slowly, output is skipped and the number of missing bytes is reported.
 
-A log record is one message written with Python's logging module or the Node.js console.
-Only log records have a time and a level. --level therefore hides all other output, such as
-the output of print() and of subprocesses.`,
+A log record is one message of Python's logging module, the Node.js console, or a library
+such as pino, structlog, loguru or slog. Only log records have a time and a level. --level
+therefore hides all other output, such as the output of print().`,
 		Example: `flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab --attempt 2
 flowcli logs 0193a1b2-c3d4-7001-8f00-0123456789ab -f
@@ -66,7 +66,7 @@ flowcli logs -s pyfi.processors.sample.do_this --state failed`,
 			}
 			return followLogs(cmd.Context(), c, net, id, view)
 		}
-		logs, err := net.Logs(cmd.Context(), id, view.attempt)
+		logs, err := view.read(cmd.Context(), net, id)
 		if err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func logsOfMany(ctx context.Context, c *cli.CLI, net *client.Client, wanted *cal
 			listed = listed[len(some):]
 			logs := make([]*messages.LogsResponse, len(some))
 			err := calls.ForEachConcurrently(some, func(i int) (err error) {
-				if logs[i], err = net.Logs(ctx, some[i].Id, view.attempt); errors.Is(err, messages.NotFound) {
+				if logs[i], err = view.read(ctx, net, some[i].Id); errors.Is(err, messages.NotFound) {
 					return nil // dropped meanwhile
 				}
 				return err
@@ -141,7 +141,7 @@ func followLogs(ctx context.Context, c *cli.CLI, net *client.Client, id string, 
 		}
 		last, open = n, false
 	}
-	_, err := net.Follow(ctx, id, view.attempt, func(p *messages.LogPiece) error {
+	_, err := net.FollowLog(ctx, &messages.FollowRequest{Id: id, Attempt: view.attempt, Parse: view.needsRecords()}, func(p *messages.LogPiece) error {
 		if p.Attempt != last && !view.json {
 			begin(p.Attempt)
 		}

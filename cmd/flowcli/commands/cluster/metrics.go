@@ -32,9 +32,9 @@ p50, p95 and p99 are percentiles of the calls' durations. Queue p95 is the 95th 
 of the time that calls waited to start. Percentiles are accurate to within 6.25%. In JSON,
 YAML, CSV and TSV, they are given in seconds.
 
-In a terminal, a durable function also gets a table of its steps, with the longest total
-duration first. --steps prints only that table, in any format. Up to 64 step names of each
-function have a row of their own.
+In a terminal, a durable function also gets a table of its steps and child calls, with the
+longest total duration first. --steps prints only that table, in any format. Each function
+has rows for up to 64 names of steps, and as many of child calls.
 
 With --watch and -o jsonl, the command prints an interval again whenever it changes.`,
 		Example: `flowcli metrics
@@ -51,7 +51,7 @@ flowcli metrics billing.charge --watch -o jsonl`,
 	flags.Var(until, "until", "end of the range, in the same forms as --since (default now)")
 	flags.Var(step, "step", "length of each interval, such as 5min or 1h (by default, the time range is divided into at most about 120 intervals)")
 	busiest := flags.Int("busiest", 0, "show only the NUMBER sockets with the most calls, one per row; NUMBER can be up to 100")
-	steps := flags.Bool("steps", false, "show the steps of the given durable functions, one name per row")
+	steps := flags.Bool("steps", false, "show the steps and child calls of the given durable functions, one name per row")
 	watch := flags.Bool("watch", false, "keep running, and print the metrics again when they change")
 	cmd.RunE = func(cmd *cobra.Command, sockets []string) error {
 		invalid := func(reason string) error {

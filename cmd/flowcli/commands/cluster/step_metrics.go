@@ -10,11 +10,39 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// otherSteps labels the row of the steps whose names exceed messages.MaxMeasuredSteps.
-const otherSteps = "(other steps)"
+// stepRow has the metrics of a durable function's steps or child calls with one name.
+type stepRow struct {
+	*messages.StepMetrics
+	isChild bool
+}
+
+// label also names the rows for the names beyond messages.MaxMeasuredSteps.
+func (r stepRow) label() string {
+	switch {
+	case !r.isChild:
+		return cmp.Or(r.Name, "(other steps)")
+	case r.Name == "":
+		return "(other child calls)"
+	}
+	return r.Name + " (child call)"
+}
+
+func (r stepRow) total() int64 {
+	d := r.Summary.GetDuration()
+	return d.GetMean() * d.GetCount()
+}
+
+// stepRows returns a function's steps and child calls, with the longest total duration first.
+func stepRows(s *messages.MetricSeries) (rows []stepRow) {
+	for i, m := range slices.Concat(s.Steps, s.Children) {
+		rows = append(rows, stepRow{m, i >= len(s.Steps)})
+	}
+	slices.SortStableFunc(rows, func(a, b stepRow) int { return cmp.Compare(b.total(), a.total()) })
+	return rows
+}
 
 func hasSteps(report *messages.MetricsReport) bool {
-	return slices.ContainsFunc(report.Series, func(s *messages.MetricSeries) bool { return len(s.Steps) > 0 })
+	return slices.ContainsFunc(report.Series, func(s *messages.MetricSeries) bool { return len(s.Steps)+len(s.Children) > 0 })
 }
 
 // showSteps prints the output of flowcli metrics --steps.
@@ -27,8 +55,12 @@ func showSteps(c *cli.CLI, report *messages.MetricsReport) error {
 	}
 	steps := []document.Object{}
 	for _, s := range report.Series {
-		for _, step := range s.Steps {
-			steps = append(steps, append(document.Object{{Name: "socket", Value: s.Socket}, {Name: "step", Value: document.OrNull(step.Name)}}, pointDocument(step.Summary)...))
+		for _, step := range stepRows(s) {
+			d := document.Object{{Name: "socket", Value: s.Socket}, {Name: "step", Value: document.OrNull(step.Name)}}
+			if step.isChild {
+				d = append(d, document.Member{Name: "child", Value: true})
+			}
+			steps = append(steps, append(d, pointDocument(step.Summary)...))
 		}
 	}
 	return c.WriteList(steps, document.Object{{Name: "steps", Value: steps}})
@@ -41,13 +73,13 @@ func stepsTable(c *cli.CLI, report *messages.MetricsReport) error {
 	}
 	var rows [][]string
 	for _, s := range report.Series {
-		for _, step := range s.Steps {
-			p, row := step.Summary, []string{s.Socket, cmp.Or(step.Name, otherSteps)}
+		for _, step := range stepRows(s) {
+			p, row := step.Summary, []string{s.Socket, step.label()}
 			for _, n := range []int64{p.Completed(), p.Failed, p.Retried} {
 				row = append(row, strconv.FormatInt(n, 10))
 			}
 			d := p.Duration
-			for _, micros := range []int64{d.GetP50(), d.GetP95(), d.GetP99(), d.GetMean() * d.GetCount()} {
+			for _, micros := range []int64{d.GetP50(), d.GetP95(), d.GetP99(), step.total()} {
 				row = append(row, latencyCell(c, d, micros))
 			}
 			rows = append(rows, row[first:])

@@ -74,7 +74,7 @@ flowcli workflow answer -s orders.fulfil --tag sku=tea recalled "batch 12"`,
 		}
 		return steered(cmd.Context(), c, id, steerAnswer, func(net *client.Client, id string) (*messages.CallInfo, error) {
 			request.Id = id
-			return net.Answer(cmd.Context(), request)
+			return sendAnswer(cmd.Context(), net, request)
 		})
 	}
 	return cmd

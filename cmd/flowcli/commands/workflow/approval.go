@@ -87,7 +87,7 @@ func answers(c *cli.CLI, cmd *cobra.Command, accepted string, fill func(request 
 					return nil, err
 				}
 			}
-			return net.Answer(cmd.Context(), request)
+			return sendAnswer(cmd.Context(), net, request)
 		})
 	}
 }

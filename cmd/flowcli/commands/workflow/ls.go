@@ -40,7 +40,7 @@ func listWorkflows(ctx context.Context, c *cli.CLI, f *calls.ListFlags, waiting 
 	if err != nil {
 		return err
 	}
-	request := &messages.ListCallsRequest{Workflows: true, States: f.States, Unfinished: f.Unfinished, Rows: calls.ScanPageRows}
+	request := &messages.ListCallsRequest{Workflows: true, States: f.States, Unfinished: f.Unfinished, Tags: f.Tags(), Rows: calls.ScanPageRows}
 	write := func(listed []*messages.CallInfo) error {
 		listed = slices.DeleteFunc(listed, f.IsUnlisted)
 		switch {
@@ -68,7 +68,7 @@ func listAwaiting(ctx context.Context, c *cli.CLI, f *calls.ListFlags) error {
 	}
 	around := calls.NewAncestors(net)
 	var listed []*messages.CallInfo
-	err = calls.ForEachWorkflow(ctx, net, &messages.ListCallsRequest{Workflows: true, Awaiting: true, Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
+	err = calls.ForEachWorkflow(ctx, net, &messages.ListCallsRequest{Workflows: true, Awaiting: true, Tags: f.Tags(), Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
 		listed = append(listed, slices.DeleteFunc(page, func(call *messages.CallInfo) bool {
 			return f.HasOtherName(call) && f.HasOtherName(around.Outermost(ctx, call))
 		})...)
@@ -142,6 +142,9 @@ Otherwise, table, JSON and YAML output show one page and indicate whether there 
 		if *saved && f.Name != "" {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), f.Name, "--saved lists all saved workflows, so it cannot be used with a name").WithHint("flowcli workflow show %s", f.Name)
 		}
+		if *saved && len(f.Tags()) > 0 {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--tag", "only runs have tags, so this flag cannot be used with --saved")
+		}
 		if *saved {
 			return listSaved(cmd.Context(), c)
 		}
@@ -156,6 +159,7 @@ Otherwise, table, JSON and YAML output show one page and indicate whether there 
 	flags.IntVar(&f.Page, "page", 1, "page number")
 	flags.IntVar(&f.Rows, "rows", cli.DefaultRows, "rows per page, up to 1000, or up to 100 for JSON and YAML")
 	flags.BoolVar(&f.Unfinished, "unfinished", false, "list only workflows that have not completed")
+	f.DefineTag(cmd)
 	flags.StringSliceVar(&f.States, "state", nil, "filter by state")
 	for long, short := range map[string]string{"id": "i", "page": "p", "rows": "r", "unfinished": "u"} {
 		argv.Short(flags, long, short)

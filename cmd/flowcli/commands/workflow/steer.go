@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -85,11 +86,17 @@ func steered(ctx context.Context, c *cli.CLI, id string, how steering, steer fun
 	}
 	id = workflowOf(ctx, net, id)
 	call, err := steer(net, id)
+	var warning answerWarning
+	if errors.As(err, &warning) {
+		c.Notef("warning: workflow %s %s", id, warning)
+		err = nil
+	}
 	switch {
 	case err != nil:
 		return err
 	case c.Structured():
 		return c.WriteDocument(view.CallDocument(call))
+	case warning != "":
 	case !how.reached(call):
 		c.Notef("workflow %s has already completed: %s", id, view.CallState(call))
 	case view.HasEnded(call):

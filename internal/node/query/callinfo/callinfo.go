@@ -56,7 +56,7 @@ func Info(c *messages.Call) *messages.CallInfo {
 	if len(c.Trace) > 0 {
 		info.TraceId = hex.EncodeToString(messages.SpanOf(c).Trace)
 	}
-	info.Plug, info.Joined = c.Plug, IDText(c.Joined)
+	info.Plug, info.Joined, info.Input = c.Plug, IDText(c.Joined), c.Input
 	info.RoutingKey, info.Path, info.Hidden = c.RoutingKey, c.GetStep().GetPath(), c.GetStep().GetHidden()
 	if loop := c.Step.GetLoop(); loop != nil {
 		if info.Round = loop.Round; loop.Passed {

@@ -55,10 +55,14 @@ func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
 
 // recordStep updates the current row for a step's name. It does nothing for other calls.
 func (ctx *Context) recordStep(k *socket.Socket, c *messages.Call, update func(*metric.Row)) {
-	if !c.Kind.IsStep() || ctx.Partition.Level < messages.LevelStepMetrics {
-		return
+	if c.Kind.IsStep() && ctx.Partition.Level >= messages.LevelStepMetrics {
+		recordNamed(ctx, k, c.Step.GetClosure().GetName(), update)
 	}
-	step, dropped := metric.OpenStep(ctx.Tx, k.Number, c.Step.GetClosure().GetName(), ctx.Now)
+}
+
+// recordNamed updates the current row of one of a socket's series of steps or child calls.
+func recordNamed(ctx *Context, k *socket.Socket, name string, update func(*metric.Row)) {
+	step, dropped := metric.OpenStep(ctx.Tx, k.Number, name, ctx.Now)
 	if dropped && ctx.Partition.Metrics.Bytes > 0 {
 		ctx.scheduleCompaction(ctx.Now)
 	}

@@ -39,7 +39,7 @@ func (ctx *Context) StepEnded(rec *call.Record, result []byte) {
 	}
 	m := &messages.EndedStep{Step: rec.Step, Call: rec.Id, State: rec.State}
 	if rec.Step.Request != 0 {
-		m.Parent = rec.Flowparent
+		m.Parent, m.Metrics = rec.Flowparent, childMetrics(ctx.Partition.Level, rec.Call)
 		if ctx.Partition.Level >= messages.LevelBulkRepair {
 			m.Commit = rec.Commit
 		}

@@ -113,6 +113,11 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 	if !open || h.Rewind.Count > 0 && child.ID != messages.CallIDFrom(m.Call) { // a rewind reuses request numbers
 		return
 	}
+	var parent *call.Record // a second load would have to decode it
+	if m.Metrics != nil && !h.Over { // a child that outlives its parent adds nothing to the parent's time
+		parent = calls.Load(ctx, h.Seq)
+		apply.RecordChild(ctx, parent.Call, m.State, m.Metrics)
+	}
 	values.AddNames(ctx, messages.References(m.Result))
 	h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: child.Request, State: m.State, Value: m.Result, Error: m.Error, Commit: m.Commit})
 	h.EndChild(ctx.Tx, child, failed(m.State) && !h.Over)
@@ -122,7 +127,10 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 		orphan(ctx, child.ID)
 	case h.RewindWaits():
 		childStopped(ctx, h, child)
-	case !h.Over && h.Next.Time == 0: // the commit of a planned turn wakes the call
+	case h.Over || h.Next.Time != 0: // the commit of a planned turn wakes the call
+	case parent != nil:
+		wakeRecord(ctx, parent)
+	default:
 		wake(ctx, h.Seq)
 	}
 }

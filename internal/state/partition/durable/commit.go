@@ -158,6 +158,7 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 		t.Requests = append(t.Requests, send(ctx, k, rec, h, r))
 	}
 	sendReplies(ctx, rec, c.Replies)
+	t.Discarded = noteDiscarded(ctx, rec, h, c.Discarded)
 	h.AddTurn(ctx.Tx, t, h.Next.Through)
 	h.Tag, h.Next = rec.Attempt, journal.Plan{}
 	if h.Rewinding() { // this turn was running when the rewind was requested

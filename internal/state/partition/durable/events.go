@@ -184,5 +184,8 @@ func storedWait(ctx *apply.Context, w *messages.Awaited) *messages.Awaited {
 	if ctx.Partition.Level >= messages.LevelAsks {
 		stored.Replies, stored.HasQuestion, stored.Question = w.Replies, len(w.Question) > 0, w.Question
 	}
+	if ctx.Partition.Level >= messages.LevelAnswerTypes && len(w.Schema) <= messages.MaxAnswerSchemas {
+		stored.HasSchema, stored.Schema = w.Schema != "", w.Schema
+	}
 	return stored
 }

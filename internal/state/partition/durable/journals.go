@@ -43,8 +43,10 @@ func hasTurn(h *journal.Head, now int64) bool {
 }
 
 // wake queues a suspended call for a turn, unless it is paused or stalled.
-func wake(ctx *apply.Context, seq uint64) {
-	if rec := calls.Load(ctx, seq); !rec.Paused && rec.Stalled == "" {
+func wake(ctx *apply.Context, seq uint64) { wakeRecord(ctx, calls.Load(ctx, seq)) }
+
+func wakeRecord(ctx *apply.Context, rec *call.Record) {
+	if !rec.Paused && rec.Stalled == "" {
 		calls.Wake(ctx, ctx.MustSocket(rec.Socket), rec)
 	}
 }

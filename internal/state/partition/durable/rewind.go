@@ -123,7 +123,7 @@ func cancelledAfter(view kv.View, h *journal.Head, cut journal.Cut) bool {
 // trialTurn returns the turn at the cut as it was first leased.
 func trialTurn(view kv.View, h *journal.Head) *messages.Turn {
 	t, _ := h.Turn(view, h.Rewind.Turn)
-	t.Requests, t.Deadline, t.More, t.Line, t.Attempt, t.Patches = nil, 0, false, "", 0, nil
+	t.Requests, t.Deadline, t.More, t.Line, t.Attempt, t.Patches, t.Discarded = nil, 0, false, "", 0, nil, nil
 	return t
 }
 

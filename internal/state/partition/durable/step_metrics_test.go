@@ -113,3 +113,24 @@ func TestMetricsOfStepsAreDeletedWithTheirFunction(t *testing.T) {
 	want(t, "heads, numbers and closed rows", fmt.Sprint(w.Kept("Ms/"), w.Kept("Mn/"), w.Kept(closedRows)), "1 1 1")
 	want(t, "calls of the other function's step", w.stepRows("G", 0)["a"].Succeeded, 2)
 }
+
+func TestChildCallsAreMeasuredApartFromSteps(t *testing.T) {
+	for level, rows := range map[uint32]int{messages.LevelChildMetrics - 1: 0, messages.LevelChildMetrics: 1} {
+		w := newWorld(t)
+		w.Do(&messages.SetFeatureLevel{Level: level})
+		w.runStep("F", "A", metric.Second)
+		w.suspend(w.begin("f"), sends(submit(1, "A")))
+		child := w.child("f", 1)
+		w.Later(4 * metric.Second)
+		w.Ok(child)
+		want(t, "steps", w.stepRows("F", 0)["A"].Succeeded, 1)
+		children := partition.Metrics(w.State, &messages.MetricsQuery{Sockets: []string{"F"}, Steps: true}, w.Now).Series[0].Children
+		want(t, "rows of child calls", len(children), rows)
+		for _, stored := range children {
+			sums, _ := metric.DecodeRows(stored.Row)
+			want(t, "name", stored.Name, w.GetID(messages.CallIDFrom(child.Call)).Name)
+			want(t, "calls", sums[0].Succeeded, 1)
+			want(t, "seconds", int64(sums[0].Duration.Sum)/metric.Second, 4)
+		}
+	}
+}

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     Json = Mapping[str, Any]
     Describe = Callable[[BaseException], Json]  # returns an exception's Failure
 
+_MAX_REASON = 256
 _UNANSWERED = {"type": "unanswered", "message": "the function stopped its handler before it replied"}
 
 
@@ -26,9 +27,11 @@ class Replies:
     def __init__(self, encode: Encode, describe: Describe) -> None:
         self._encode, self._describe = encode, describe
         self._made: list[tuple[str, str | BaseException]] = []  # each ask with the JSON of its value, or with its error
+        self._discarded: list[Json] = []  # the answers that did not fit
 
     def clear(self) -> None:
         self._made.clear()
+        self._discarded.clear()
 
     def acknowledge(self, received: Json) -> None:
         """Replies with None, if an answer is an ask."""
@@ -36,7 +39,9 @@ class Replies:
             self._made.append((received["ask"], "null"))
 
     def reject(self, received: Json, reason: str) -> None:
-        """Fails an ask whose value does not fit, instead of acknowledging it."""
+        """Reports an answer whose value does not fit. An ask fails instead of being acknowledged."""
+        brief = reason.removeprefix(f"event {received.get('event')}: ").removeprefix("answer: ")
+        self._discarded.append({"input": received.get("number", 0), "reason": brief[:_MAX_REASON]})
         if "ask" in received:
             self._made = [*(each for each in self._made if each[0] != received["ask"]), (received["ask"], Rejected(reason, "bad_value"))]
 
@@ -56,12 +61,13 @@ class Replies:
         return value
 
     def members(self) -> list[str]:
-        """Returns the member of the changes frame, if there are replies."""
-        if not self._made:
+        """Returns the members of the changes frame for the replies and the discarded answers."""
+        if not self._made and not self._discarded:
             return []
+        discarded = ['"discarded":' + dumps(self._discarded)] if self._discarded else []
         replies = [f'{{"ask":"{ask}",{self._outcome(outcome)}}}' for ask, outcome in self._made]
         self.clear()
-        return [f'"replies":[{",".join(replies)}]']
+        return [f'"replies":[{",".join(replies)}]', *discarded]
 
     def _outcome(self, outcome: str | BaseException) -> str:
         if isinstance(outcome, str):

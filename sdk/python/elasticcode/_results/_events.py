@@ -65,6 +65,15 @@ class Event(Generic[T, R]):
         return self._compile("answer")
 
     @cached_property
+    def _schema(self) -> str:
+        from .._values._schema import schema_text  # slow to import
+
+        try:
+            return schema_text(self._answer.declared)
+        except Exception:  # a missing form must not fail the call
+            return "{}"
+
+    @cached_property
     def _reply(self) -> Typed:
         return self._compile("reply")
 
@@ -89,6 +98,8 @@ def receive(execution: Execution, event: Event[Any, Any], timeout: float | None,
     if not hasattr(execution, "declare_result"):
         raise Refused("upgrade required: this node does not support Event")
     typed, began = event._answer, execution.loop.now
+    if "replies" not in details:  # only approvals have a form
+        details = {**details, "schema": event._schema}
     while True:
         left = None if timeout is None else max(timeout - (execution.loop.now - began) / 1e6, 0)
         if timeout and not left:  # a busy worker must not accept an answer that arrived too late

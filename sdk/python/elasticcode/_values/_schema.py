@@ -42,6 +42,13 @@ def schema_of(declaration: Declaration) -> dict[str, Any]:
     return detailed if len(json.dumps(detailed, separators=(",", ":"))) <= _MAX_DETAILED else _schema(declaration, _Schemas(detailed=False))
 
 
+def schema_text(declared: Type) -> str:
+    """Returns the schema of one type as JSON. It is the empty schema if it would be too large."""
+    schemas = _Schemas(detailed=True)
+    text = json.dumps({**schemas.of(declared), **({"$defs": schemas.definitions} if schemas.definitions else {})}, separators=(",", ":"))
+    return text if len(text) <= _MAX_DETAILED else "{}"
+
+
 def _schema(declaration: Declaration, schemas: _Schemas) -> dict[str, Any]:
     others = (declaration.other_positional, declaration.other_named)
     made = {

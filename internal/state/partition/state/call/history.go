@@ -36,6 +36,7 @@ const (
 	Cancelling = "cancelling" // the function was asked to cancel
 	Ignored    = "ignored"    // a cancellation had no effect, because the function was already asked to cancel
 	Unread     = "unread"     // the call ended with answers that its function never read
+	Discarded  = "discarded"  // an answer did not fit the type of its event
 	Rejected   = "rejected"   // a request that the function does not wait for was not sent
 	Stalled    = "stalled"
 	Upgraded   = "upgrade"

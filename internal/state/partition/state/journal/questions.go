@@ -9,8 +9,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// questions is the prefix of a second copy of a call's waits, which includes their questions:
-// J/q/ seq(8), protobuf Changes. It exists only if a wait has a question, and lists never read it.
+// questions is the prefix of a second copy of a call's waits, which includes their questions and schemas:
+// J/q/ seq(8), protobuf Changes. It exists only if a wait has either, and lists never read it.
 const questions = "J/q/"
 
 // WaitsWithQuestions is like Waits, and includes the questions.
@@ -34,12 +34,12 @@ func (h *Head) questioned(view kv.View) []*messages.Awaited {
 // values of the questions that it has replaced.
 func (h *Head) setQuestions(tx kv.Tx, waits []*messages.Awaited) (bare []*messages.Awaited, dropped []messages.Reference) {
 	previous := h.questioned(tx)
-	if slices.ContainsFunc(waits, (*messages.Awaited).GetHasQuestion) {
+	if slices.ContainsFunc(waits, func(w *messages.Awaited) bool { return w.HasQuestion || w.HasSchema }) {
 		tx.Set(key(questions, h.Seq), encode(nil, &messages.Changes{Awaits: waits}))
 		waits = slices.Clone(waits)
 		for i, w := range waits {
 			waits[i] = proto.CloneOf(w)
-			waits[i].Question = nil
+			waits[i].Question, waits[i].Schema = nil, ""
 		}
 	} else if previous != nil {
 		tx.Delete(key(questions, h.Seq))

@@ -73,15 +73,22 @@ func (r *Row) CountState(state messages.CallState) {
 // Count counts a completed call and records its duration.
 func (r *Row) Count(c *messages.Call) {
 	r.CountState(c.State)
+	if micros, ok := DurationOf(c); ok {
+		r.Duration.Observe(micros)
+		r.Elapsed = r.Elapsed || IncludesWaiting(c)
+	}
+}
+
+// DurationOf returns the duration of a call that ran, and then succeeded or failed.
+func DurationOf(c *messages.Call) (micros int64, ok bool) {
 	if c.Started == 0 || c.State != messages.CallState_FINISHED && c.State != messages.CallState_FAILED {
-		return
+		return 0, false
 	}
 	began := c.Started
 	if c.Kind.Durable() { // Started is only the start of the last turn
 		began = Due(c)
 	}
-	r.Duration.Observe(c.Finished - began)
-	r.Elapsed = r.Elapsed || IncludesWaiting(c)
+	return c.Finished - began, true
 }
 
 // IncludesWaiting reports whether a call's duration includes time in which it used no worker. That

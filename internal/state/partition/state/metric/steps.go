@@ -11,7 +11,8 @@ import (
 
 // The keys of the series of steps:
 //
-//	Ms/ socket(4) name   series(4) Head; socket is the number of the function's socket for steps
+//	Ms/ socket(4) name   series(4) Head; socket is the number of the function's socket for steps,
+//	                     or of its own socket for the series of child calls
 //	Mn/ series(4)        1; the key exists until the series is dropped
 //	Mc/                  the number of the latest series
 const (

@@ -1,0 +1,23 @@
+package agent
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestAnswerTypesAreLimited(t *testing.T) {
+	large := strings.Repeat("x", 20_000)
+	for level, want := range map[uint32]string{messages.LevelAnswerTypes - 1: "0 0 0 0", messages.LevelAnswerTypes: "20000 0 2 16"} {
+		c := &messages.Changes{Awaits: []*messages.Awaited{{Schema: large}, {Schema: large}, {Schema: "{}"}}}
+		for range messages.MaxDiscarded + 1 {
+			c.Discarded = append(c.Discarded, &messages.DiscardedAnswer{Reason: large})
+		}
+		limitAnswerTypes(c, func() uint32 { return level })
+		if got := fmt.Sprint(len(c.Awaits[0].Schema), len(c.Awaits[1].Schema), len(c.Awaits[2].Schema), len(c.Discarded)); got != want {
+			t.Errorf("level %d: the sizes of the schemas and the number of discarded answers are %s, want %s", level, got, want)
+		}
+	}
+}
