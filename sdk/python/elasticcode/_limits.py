@@ -19,6 +19,8 @@ class Limit:
 
     `concurrency` and `rate_limit`, such as `"500/m"`, apply to all attempts together. `key_concurrency` and `key_rate`
     apply to each key. The key is the value of the tag `per_tag`, or without that setting the call's mailbox key.
+
+    If you deploy a single module whose limits appear only in other modules, import `Limit` in that module too.
     """
 
     def __init__(

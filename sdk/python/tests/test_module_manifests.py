@@ -108,11 +108,13 @@ class Modules(Deployment):
     def test_a_module_declares_the_limits_of_steps_in_other_modules(self):
         helper = "from elasticcode import Limit, step\nllm = Limit('llm')\nasync def ask(): return await step('a', int, shared_limit=llm)\n"
         code = "import helper\nfrom elasticcode import durable\n@durable\nasync def f(): return await helper.ask()\n"
-        self.commit({"helper.py": helper, "asking.py": code, "pyproject.toml": "[tool.elasticcode]\n"})
-        self.flowcli("spawn", "-g", ".", "-m", "asking")
-        call = Socket("asking.f").enqueue()
-        self.until(lambda: call.done() or call.stalled)
-        self.assertEqual((call.stalled, call.done()), ("", True))
+        for module, more in {"computing": "@durable(time_limit=60 + 60)\nasync def g(): pass\n", "importing": "from elasticcode import Limit\n"}.items():
+            with self.subTest(module):
+                self.commit({"helper.py": helper, f"{module}.py": code + more})
+                self.flowcli("spawn", "-g", ".", "-m", module)
+                call = Socket(f"{module}.f").enqueue()
+                self.until(lambda call=call: call.done() or call.stalled)
+                self.assertEqual(call.stalled or call.get(), 0)
 
     def test_sockets_with_literal_settings_exist_before_a_worker_starts(self):
         code = "import os\nfrom elasticcode import task\nos.environ['MISSING']\n@task(retries=2)\ndef f(): pass\n@task(retries=1 + 1)\ndef g(): pass\n"

@@ -218,6 +218,7 @@ class Declarations:
     def __init__(self, tree, text, defined):
         self.text, self.lines, self.defined = text, text.splitlines(keepends=True), defined
         self.has_limits = "shared_limit" in text and any("shared_limit" in (getattr(node, "arg", ""), getattr(node, "value", "")) for node in ast.walk(tree))
+        self.has_limits |= "Limit" in text and any(map(is_limit_class, ast.walk(tree)))
         self.names = {}  # the package's names, by their spelling in this module
         for node in ast.walk(tree) if "elasticcode" in text else ():
             for name in ("task", "durable", "actor", "readonly", "webhook", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
@@ -415,6 +416,13 @@ class AppDeclarations(Declarations):
 
     def is_base(self, node):
         return True  # its subclass can be in another module
+
+
+def is_limit_class(node: ast.AST) -> bool:
+    """Reports whether a node imports or names elasticcode.Limit."""
+    if isinstance(node, ast.ImportFrom):
+        return node.module == "elasticcode" and any(alias.name == "Limit" for alias in node.names)
+    return dotted(node) == "elasticcode.Limit"
 
 
 def is_public_method(node):
