@@ -34,6 +34,8 @@ func (o *Service) declareSockets(ctx context.Context, command proto.Message) (er
 	case *messages.Create:
 		if p := m.Object.GetProcessor(); p.GetManageSockets() {
 			m.Sockets, err = moduleSockets(p.Module, m.Functions)
+			// A worker adds these sockets, because the parser may not have seen their limits.
+			m.Sockets = slices.DeleteFunc(m.Sockets, func(s *messages.AppSocket) bool { return s.Socket.GetSharedLimit() != "" })
 		}
 	case *messages.Update:
 		if slices.Contains(m.Fields, model.ManageSocketsField) {
