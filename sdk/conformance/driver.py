@@ -34,7 +34,7 @@ class Language(NamedTuple):
 LANGUAGES = {
     "python": Language(("pyproject.toml", "[tool.elasticcode]\n", "concurrency = 100\n"), shares_workers=True),
     "nodejs": Language(("package.json", '"elasticcode": {', ' "concurrency": 100,')),
-    "go": Language(("suite.go", "flow.Main(", "flow.ForAll(flow.Concurrency(100)),"), ("--app=.",), shares_workers=True),
+    "go": Language(("suite.go", "[]flow.Handler{", "flow.ForAll(flow.Concurrency(100)),"), ("--app=.",), shares_workers=True),
 }
 
 

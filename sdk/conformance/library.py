@@ -21,10 +21,10 @@ ACTIVE = {"running", "leased", "turn", "no_worker", "no_cpu", "starting", "build
 
 def build(folder: Path) -> Path:
     """Builds the project with a replacement for flow.Main."""
-    suite = (HERE / "go/suite.go").read_text("utf-8")
-    (folder / "suite.go").write_text(suite.replace("flow.Main(", "serve("), "utf-8")
+    for file in HERE.glob("go/*.go"):
+        (folder / file.name).write_text(file.read_text("utf-8").replace("flow.Main(", "serve("), "utf-8")
     (folder / "serve.go").write_bytes((FLOWNODE / "testdata/conformance/serve.go").read_bytes())
-    subprocess.run(["go", "build", "-ldflags=-s -w", "-o", folder / "suite", folder / "suite.go", folder / "serve.go"], cwd=FLOWNODE, check=True)
+    subprocess.run(["go", "build", "-ldflags=-s -w", "-o", folder / "suite", *sorted(folder.glob("*.go"))], cwd=FLOWNODE, check=True)
     return folder / "suite"
 
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -38,8 +39,8 @@ func task[In, Out any](name string, f func(context.Context, In) (Out, error), op
 	return flow.HandleTask(flow.Socket[In, Out]("go."+name), f, options...)
 }
 
-func durable[In, Out any](name string, f func(*flow.Durable, In) (Out, error)) flow.Handler {
-	return flow.HandleDurable(flow.Socket[In, Out]("go."+name), f)
+func durable[In, Out any](name string, f func(*flow.Durable, In) (Out, error), options ...flow.Option) flow.Handler {
+	return flow.HandleDurable(flow.Socket[In, Out]("go."+name), f, options...)
 }
 
 func method[S, In, Out any](name string, f func(*S, *flow.Tx, In) (Out, error), options ...flow.Option) flow.Handler {
@@ -51,7 +52,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	flow.Main(
+	handlers := []flow.Handler{
 		task("echo", echo), durable("relay", relay), task("fail", fail), durable("inspect_error", inspectError), durable("due_year", dueYear),
 		task("decline", decline, flow.Retries(2), flow.RetryDelay(time.Hour), flow.NoRetry(errPayment)),
 		task("flaky", flaky, flow.Retries(2), flow.RetryDelay(time.Hour)),
@@ -66,7 +67,8 @@ func main() {
 		durable("screen", release(text).screen), durable("patch_in_step", patchInStep),
 		durable("stubborn", stubborn), durable("overdue", overdue),
 		task("meet", meet), durable("meet_in_step", meetInStep), method("Counter.meet", (*counter).meet),
-	)
+	}
+	flow.Main(slices.Concat(handlers, release(text).outageHandlers(), tagHandlers())...)
 }
 
 func write(log, line string) error {
@@ -87,6 +89,14 @@ func typeOf(err error) string {
 	var t flow.ErrorType
 	errors.As(err, &t)
 	return string(t[strings.LastIndexByte(string(t), '.')+1:])
+}
+
+// refusal returns "refused" if the SDK has refused an option or a tag, and any other error as it is.
+func refusal(err error) (any, error) {
+	if (errors.Is(err, flow.ErrInvalid) || errors.Is(err, flow.ErrBadResult)) && !errors.As(err, new(*flow.RemoteError)) {
+		return "refused", nil
+	}
+	return nil, err
 }
 
 // Values and errors

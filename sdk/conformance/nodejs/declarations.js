@@ -9,18 +9,34 @@ const TASKS = {
   fail: { retries: 0 },
   count_up: {},
   meet: {},
+  nap: { retries: 0 },
+  own_snooze: { retries: 0 },
+  charge: { retries: 1, retryDelay: "1ms", noRetry: ["PaymentError"], afterRetries: "stall", deadline: "3d" },
+  read_tags: {},
+  cached_tags: { cache: "1h" },
+  pass_tags: {},
+  set_tags: { retries: 0 },
+  hold: { sharedLimit: "single" },
+  limited_nap: { retries: 0, sharedLimit: "single" },
+  nested: { retries: 0, sharedLimit: "roomy" },
 };
+
+const DURABLES = { saga: { afterRetries: "stall" }, paced: { sharedLimit: "hourly" } };
 
 const ACTORS = {
   Board: { record: { retries: 0 }, top: { kind: "readonly" }, clear: {} },
-  Counter: { add: { retries: 0 }, meet: {}, read: { kind: "readonly" }, reset_later: {}, reset: {}, add_approved: { kind: "durable" } },
+  Counter: {
+    add: { retries: 0 }, meet: {}, read: { kind: "readonly" }, reset_later: {}, reset: {}, add_approved: { kind: "durable" },
+    add_later: {}, charge: { retries: 0, afterRetries: "stall" }, read_tags: {},
+  },
+  Holder: { hold: { sharedLimit: "single" } },
 };
 
-/** Every export that is not listed above is a durable function. @param {string} own @param {Function} code */
+/** Every function that is not a task or an actor is durable. @param {string} own @param {Function} code */
 function declare(own, code) {
   const name = `nodejs.${own}`;
   if (own in ACTORS) return actor({ name, class: code, methods: ACTORS[own] });
-  return own in TASKS ? task({ name, run: code, ...TASKS[own] }) : durable({ name, run: code });
+  return own in TASKS ? task({ name, run: code, ...TASKS[own] }) : durable({ name, run: code, ...DURABLES[own] });
 }
 
-export default Object.fromEntries(Object.entries(functions).map(([own, code]) => [own, declare(own, code)]));
+export default Object.fromEntries(Object.entries(functions).map(([own, code]) => [own, typeof code === "function" ? declare(own, code) : code]));

@@ -3,14 +3,19 @@ import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { Event, StoredMap, call, connect, continueAsNew, event, patched, shield, sleep, step, thisCall } from "elasticcode";
+import { Event, Limit, Refused, Snooze, StoredMap, actor, call, connect, continueAsNew, event, patched, shield, sleep, step, task, thisCall, withRunTags } from "elasticcode";
 
 const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
 const AMOUNT = new Event("amount", (value) => {
   if (!Number.isInteger(value)) throw new TypeError("expected an integer");
   return value;
 });
+const SINGLE = new Limit({ name: "single", concurrency: 1, perTag: "tenant" });
+new Limit({ name: "roomy", concurrency: 10 });
+new Limit({ name: "hourly", keyRate: "1/h", perTag: "tenant" });
 const network = connect();
+
+class Outage extends Error {}
 
 class PaymentError extends Error {}
 
@@ -20,6 +25,17 @@ class Declined extends PaymentError {
 
 const write = (/** @type {string} */ log, /** @type {string} */ line) => appendFileSync(log, `${line}\n`);
 const note = (/** @type {string} */ log, /** @type {string} */ line) => step("note", () => write(log, line));
+const hasLine = (/** @type {string} */ log, /** @type {string} */ line) => readFileSync(log, "utf8").split("\n").includes(line);
+
+/** Returns "refused" if the package refuses a tag or a duration. @param {() => unknown} code */
+async function unlessRefused(code) {
+  try {
+    return await code();
+  } catch (error) {
+    if (error instanceof Refused || error instanceof RangeError) return "refused";
+    throw error;
+  }
+}
 
 // Values and errors
 
@@ -158,6 +174,24 @@ export class Counter {
     return this.total;
   }
 
+  /** @param {number} amount */
+  add_later(amount) {
+    this.total += amount;
+    if (!thisCall().snoozes) throw new Snooze({ after: "1h" });
+    return this.total;
+  }
+
+  /** @task retries=0 afterRetries=stall @param {string} log */
+  charge(log) {
+    this.total += 10;
+    charge(log);
+    return this.total;
+  }
+
+  read_tags() {
+    return thisCall().tags;
+  }
+
   reset_later() {
     thisCall().remind("reset", { after: "1d" });
   }
@@ -286,3 +320,156 @@ export async function meet(log) {
 export async function meet_in_step(log) {
   return step("meet", () => meet(log));
 }
+
+// Snoozes
+
+/** @typedef {{log: string, ms: number, times: number, pause?: "limit" | "key"}} Nap */
+
+/** @task retries=0 @param {Nap} request */
+export function nap(request) {
+  const { snoozes, retries } = thisCall();
+  write(request.log, `snoozes ${snoozes} retries ${retries}`);
+  if (snoozes < request.times) throw new Snooze({ after: request.ms / 1000, pause: request.pause });
+  return snoozes;
+}
+
+/** @durable @param {Nap} request */
+export async function nap_in_step(request) {
+  return step("nap", () => nap(request), { retries: 0 });
+}
+
+/** @durable */
+export async function nap_in_turn() {
+  await call("nodejs.echo", 1);
+  throw new Snooze({ after: "1h" });
+}
+
+/** @task retries=0 */
+export function own_snooze() {
+  class Snooze extends Error {
+    after = 1;
+  }
+  throw new Snooze();
+}
+
+// Stalls and deadlines
+
+/** @task retries=1 retryDelay=1ms noRetry=PaymentError afterRetries=stall deadline=3d @param {string} log */
+export function charge(log) {
+  write(log, "charging");
+  if (hasLine(log, "declined")) throw new Declined("declined");
+  if (!hasLine(log, "repaired") && RELEASE !== "fixed") throw new Outage("the bank is down");
+  return "paid";
+}
+
+/** @durable afterRetries=stall @param {{log: string, via: string}} request */
+export async function saga(request) {
+  const { log, via } = request;
+  await note(log, "reserved");
+  try {
+    if (via === "step") return await step("charge", () => charge(log), { retries: 0 });
+    return await (via === "option" ? call({ socket: "nodejs.fail", afterRetries: "stall" }, null) : call("nodejs.charge", log));
+  } catch {
+    await note(log, "released");
+    return "compensated";
+  }
+}
+
+/** @durable @param {{log: string, via: string, ms: number}} request */
+export async function hurry(request) {
+  const policy = { retries: 5, retryDelay: "1h", deadline: request.ms / 1000 };
+  const start = () => (request.via === "step" ? step("charge", () => charge(request.log), policy) : call({ socket: "nodejs.charge", ...policy }, request.log));
+  return unlessRefused(start).catch(({ type, cause }) => [type, cause.type]);
+}
+
+// Tags
+
+/** @typedef {import("elasticcode").TagChanges} TagChanges */
+
+export function read_tags() {
+  return thisCall().tags;
+}
+
+/** @task cache=1h @param {string} _ */
+export function cached_tags(_) {
+  return thisCall().tags;
+}
+
+/** @param {{to: string, block: TagChanges}} request */
+export function pass_tags(request) {
+  return unlessRefused(async () => ({ inside: await withRunTags(request.block, () => call(request.to)), own: thisCall().tags, after: await call(request.to) }));
+}
+
+/** @durable @param {{to: string, block: TagChanges}} request */
+export async function pass_tags_durably(request) {
+  const read = async () => ({ inside: await call(request.to), step: await step("read", () => thisCall().tags) });
+  return unlessRefused(async () => ({ ...(await withRunTags(request.block, read)), own: thisCall().tags, after: await call(request.to) }));
+}
+
+/** @task retries=0 @param {{changes: TagChanges[], fail?: boolean}} request */
+export function set_tags(request) {
+  return unlessRefused(() => {
+    for (const changes of request.changes) thisCall().setTags(changes);
+    if (request.fail) throw new Declined("declined");
+    return thisCall().tags;
+  });
+}
+
+/** @durable @param {TagChanges[]} ofSteps */
+export async function set_tags_durably(ofSteps) {
+  const own = thisCall();
+  own.setTags({ stage: "started" });
+  for (const changes of ofSteps) await step("tag", () => own.setTags(changes));
+  await event("go");
+  return own.tags;
+}
+
+// Shared limits
+
+/** @task sharedLimit=single @param {{log: string, name: string}} request */
+export async function hold(request) {
+  write(request.log, request.name);
+  while (!hasLine(request.log, "open")) await pause(10);
+  return request.name;
+}
+
+/** @actor */
+export class Holder {
+  /** @task sharedLimit=single @param {{log: string, name: string}} request */
+  hold(request) {
+    return hold(request);
+  }
+}
+
+/** @durable @param {{log: string, name: string}} request */
+export async function hold_in_step(request) {
+  return step("hold", () => hold(request), { sharedLimit: SINGLE });
+}
+
+/** @task retries=0 sharedLimit=single @param {Nap} request */
+export function limited_nap(request) {
+  return nap(request);
+}
+
+/** @durable sharedLimit=hourly @param {string} log */
+export async function paced(log) {
+  await note(log, "one");
+  await note(log, "two");
+}
+
+/** @task retries=0 sharedLimit=roomy @param {number} depth */
+export function nested(depth) {
+  return depth ? call("nodejs.nested", depth - 1).catch((error) => error.type) : "ran";
+}
+
+/** @durable @param {string} log */
+export async function undeclared_step(log) {
+  await step("note", () => write(log, "ran"), { sharedLimit: "missing" });
+}
+
+export const invalid = {
+  "undeclared limit": () => task({ name: "nodejs.invalid", sharedLimit: "missing", run: hold }),
+  "conflicting limits": () => new Limit({ name: "single", concurrency: 2 }),
+  "too many limits": () => Array.from({ length: 256 }, (_, n) => new Limit({ name: `extra${n}` })),
+  "limit with run_ahead": () => actor({ name: "nodejs.Invalid", class: Holder, runAhead: true, methods: { hold: { sharedLimit: SINGLE } } }),
+}[RELEASE]?.();
