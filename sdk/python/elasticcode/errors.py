@@ -86,6 +86,9 @@ class Snooze(FlowError):
             raise Refused(f"invalid snooze: {error}") from None
         self._flow_retry_after = self.milliseconds  # an older worker retries the call after this delay
 
+    def __reduce__(self) -> Any:
+        return type(self).__new__, (type(self), *self.args), vars(self)  # for process pools and Celery; the default would omit `after`
+
 
 class RemoteError(FlowError):
     """A call failed. `__cause__` has the remote traceback.

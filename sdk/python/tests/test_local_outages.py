@@ -2,6 +2,7 @@
 
 import asyncio
 import builtins
+import pickle
 import sys
 import unittest
 from pathlib import Path
@@ -67,6 +68,7 @@ class Snoozes(unittest.TestCase):
     def test_only_the_class_counts(self):
         short, long = Snooze(after=1), type("Later", (Snooze,), {})(after=2)
         self.assertIs(snooze_in(long), long)
+        self.assertEqual(snooze_in(pickle.loads(pickle.dumps(short))).milliseconds, 1000)
         self.assertIsNone(snooze_in(type("Snooze", (Exception,), {})()))
         self.assertIsNone(snooze_in(remote_error({"type": "elasticcode.errors.Snooze", "attributes": '{"milliseconds": 1}'})))
         if sys.version_info >= (3, 11):
