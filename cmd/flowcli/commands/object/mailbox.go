@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
@@ -112,6 +113,8 @@ flowcli update mailbox shop.export acme --reset`,
 		ValidArgsFunction: c.CompleteNames(messages.Kind_KIND_SOCKET),
 	}
 	flags := addOverrideFlags(cmd, "mailbox", "reset this mailbox's limits to those set on the socket, and resume the mailbox if it is paused")
+	argv.Guess(cmd, "did you mean --concurrency?", "--key-concurrency")
+	argv.Guess(cmd, "did you mean --rate?", "--key-rate")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) > 2:

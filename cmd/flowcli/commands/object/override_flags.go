@@ -30,8 +30,7 @@ func addOverrideFlags(cmd *cobra.Command, noun, resetHelp string) *overrideFlags
 	flags.BoolVar(&f.pause, "pause", false, "do not start any more of this "+noun+"'s calls; new calls are still accepted and queued")
 	flags.BoolVar(&f.resume, "resume", false, "let this "+noun+"'s calls start again, after --pause")
 	flags.BoolVar(&f.reset, "reset", false, resetHelp)
-	argv.Guess(cmd, "did you mean --concurrency?", "--key-concurrency")
-	argv.Guess(cmd, "did you mean --rate?", "--key-rate", "--ratelimit", "--rate-limit")
+	argv.Guess(cmd, "did you mean --rate?", "--ratelimit", "--rate-limit")
 	return f
 }
 

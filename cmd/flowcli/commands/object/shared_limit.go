@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
@@ -137,6 +138,7 @@ flowcli update limit shop llm --reset`,
 		ValidArgsFunction: c.CompleteNames(messages.Kind_KIND_PROCESSOR),
 	}
 	flags := addOverrideFlags(cmd, "limit or key", "return to the numbers in the code, and undo --pause; without KEY, keys keep their own overrides")
+	argv.Guess(cmd, "to change one key, add it as an argument; to change all keys, edit the code", "--key-concurrency", "--key-rate")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		target, err := limitArguments(cmd, args)
 		if err != nil {
