@@ -22,6 +22,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	apps.ActorWrites,
 	apps.RememberedIDs,
 	apps.KeyedCalls,
+	apps.SharedLimits,
 	apps.Soak,
 	python.Client,
 	python.Callers,

@@ -1,0 +1,64 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+
+	"github.com/elasticcode/flow/cmd/bench/harness"
+	"github.com/elasticcode/flow/cmd/bench/report"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	limitTenants = 20
+	limitRounds  = 5
+	// limitCapacity is the calls per second that 20 places allow if each call takes 100 ms.
+	limitCapacity = 200
+)
+
+// SharedLimits measures the use of a saturated limit, and compares the cost of a limit with that of
+// mailbox keys. It runs only on request.
+func SharedLimits(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
+	if !o.Wants("shared limits") || o.Only.String() == "" {
+		return nil
+	}
+	w, err := harness.StartNetwork(ctx, o, filepath.Join(dir, "limits"), 1)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	if err := (goBench{w, filepath.Join(w.Dir, "project"), r}).deploy(ctx, "cmd/bench/testdata/limits", []string{"--name=limits"}); err != nil {
+		return err
+	}
+	var ratios []float64
+	for range 1 + limitRounds {
+		keyed, shared := tenantCalls(ctx, o, w, "limits.keyed"), tenantCalls(ctx, o, w, "limits.shared")
+		if keyed.Failed+shared.Failed > 0 {
+			return fmt.Errorf("calls failed: %s%s", keyed.Error, shared.Error)
+		}
+		ratios = append(ratios, shared.CPU/keyed.CPU)
+	}
+	r.AddRatio("the node's CPU time per call, shared limit / per", harness.MedianOf(ratios[1:]), 1) // the first round warms up
+	saturated := tenantCalls(ctx, o, w, "limits.wait")
+	r.Add(1, saturated)
+	r.AddRatio("calls of 100 ms / the capacity of their limit", saturated.PerSec, limitCapacity)
+	return nil
+}
+
+// tenantCalls keeps calls in flight, each with a random tenant as its argument and its tag.
+func tenantCalls(ctx context.Context, o harness.Options, w *harness.Network, socket string) report.Figure {
+	before := w.CPUTime()
+	f := harness.ClosedLoop(ctx, durableInFlight, o.Each, 1, func(ctx context.Context, _ int) error {
+		tenant := rand.IntN(limitTenants)
+		data := fmt.Sprintf(`{"tenant":%d}`, tenant)
+		call, err := w.Clients[0].Call(ctx, &messages.RunRequest{Socket: socket, Data: &data, Tags: []string{fmt.Sprint("tenant=", tenant)}})
+		if err == nil && call.GetState() != "finished" {
+			err = fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
+		}
+		return err
+	})
+	f.What, f.CPU = socket, float64((w.CPUTime()-before).Microseconds())/float64(max(f.Done, 1))
+	return f
+}
