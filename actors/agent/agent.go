@@ -40,6 +40,8 @@ type AgentConfig struct {
 	AwaitCalls bool
 	// InProcess is set if calls run in the node's own process.
 	InProcess bool
+	// TestClock is set if the time of the logs can jump ahead. Slots then do not space starts in real time.
+	TestClock bool
 	// OnLoad is called when an external node starts to load its app. The function that it returns
 	// receives the result. It may be nil.
 	OnLoad func() (ended func(error))
@@ -98,6 +100,9 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 			inProcess: config.InProcess, pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, config.Resolver, pool)},
 		config: config, gone: make(chan struct{}),
+	}
+	if !config.TestClock {
+		a.spacer = newSpacer()
 	}
 	workers.warn = func(m *runnerWarned) { s.Tell(a.pid, m) }
 	a.cpus.scheduler.memory = config.Memory

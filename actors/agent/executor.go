@@ -23,6 +23,7 @@ type executor struct {
 
 	measured window
 	watching actors.AlarmClock // fires when the running call may have become too slow
+	spacing  actors.AlarmClock // fires when a rate limit lets the next call start
 }
 
 // leaseSource is the actor that supplies an executor's leases.
@@ -109,6 +110,8 @@ func (e *executor) receive(c actor.Context) {
 	case *watch:
 		e.watching.Fired()
 		e.watch(c)
+	case *spacingOver:
+		e.onSpacingOver(c)
 	case *homeOverdue:
 		e.home.alarm.Fired()
 		e.feed(c)
@@ -141,6 +144,7 @@ func (e *executor) begin(c actor.Context) {
 // start a worker.
 func (e *executor) detach() {
 	e.watching.Disarm()
+	e.spacing.Disarm()
 	e.home.alarm.Disarm()
 	e.cpu.timeout.Disarm()
 	e.worker.detach()

@@ -47,6 +47,7 @@ type fakeWorkers struct {
 	behave  func(Work) string       // replaces the name of each function; may be nil
 	exit    func(*Exited)           // may change the last event
 
+	loadedAt     time.Time       // no worker is ready before this time
 	unshared     int             // workers that were started without Sharing
 	processes    []SharedProcess // what Shared returns
 	startsAtMost int             // while this many calls run, others are returned; 0 means no limit
@@ -107,7 +108,7 @@ func pipeSize(env messages.Environment) int {
 
 func (w *fakeWorker) live(events func(...Event), broken bool) {
 	reason := "signal: killed"
-	if !w.pause(w.workers.load) {
+	if !w.pause(max(w.workers.load, time.Until(w.workers.loadedAt))) {
 	} else if broken {
 		reason = "exit status 1"
 	} else {

@@ -151,6 +151,9 @@ func (g *granter) accept(c actor.Context, m *messages.Start) *lease {
 		return nil
 	}
 	l := &lease{attempt: a, start: m}
+	if len(m.Spacings) > 0 {
+		l.received = time.Now()
+	}
 	if offer.Of(m) != nil {
 		l.offered = time.Now()
 	}

@@ -16,6 +16,10 @@ type lease struct {
 
 	offered time.Time // when a step arrived with an offer of its parent's next turn
 
+	received  time.Time // when a call with rate limits reached the node
+	spaced    int       // how many of those limits have given it a start time
+	notBefore time.Time // the last of those times
+
 	arrived  time.Time // at its actor's home
 	leaves   time.Time // when it stops waiting for its actor's home; zero if there is none
 	outdated bool      // it is a reader, and this slot has replaced its state

@@ -59,6 +59,7 @@ type crew struct {
 	chance   func(n int) int
 	outcomes *outcomes
 	cpus     *nodeScheduler
+	spacer   *spacer // nil with a test clock
 
 	pinned     *pinnedPool
 	partitions Partitions

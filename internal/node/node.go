@@ -349,7 +349,7 @@ func (n *Node) openWork(c *shutdown.Closers) (err error) {
 	})
 	hostname, _ := os.Hostname()
 	n.agent, err = agent.NewAgent(n.system, agent.AgentConfig{Boot: n.self.Boot, CPUs: n.config.CPUs, Grace: n.config.Grace, Name: n.self.Name, Hostname: hostname,
-		Memory: host.OfferedMemory(n.config), Resources: n.config.Resources, Fsync: n.store.AppendTime,
+		Memory: host.OfferedMemory(n.config), Resources: n.config.Resources, Fsync: n.store.AppendTime, TestClock: n.config.TestClock,
 		Proposer: n.router, Values: n.router, Partitions: n.router, Trees: n.api, Resolver: n.api,
 		Blobs:        agent.Blobs{Store: n.blobs.Store, Fetch: n.blobs.Fetch, Allow: n.api.AllowBlobs},
 		Environments: n.code.Source, Workers: n.code.Workers, Leader: n.keepAliveAddress, OnLoad: n.onLoad, InProcess: n.config.External.GetInProcess()})
