@@ -10,8 +10,7 @@ func TestRerunFailedCall(t *testing.T) {
 	f.calls[2].Owner = "joe"
 	wants(t, s.run("rerun", "last"), 0, "call of "+id+"\n")
 	complains(t, s.run("rerun", id, "--from", "1"), 2, "is an ordinary call to socket", "applies only to workflows")
-	complains(t, s.run("rerun", f.calls[0].Id), 4, "only failed calls", "flowcli run "+doThis)
-	complains(t, s.run("rerun", f.calls[1].Id), 4, "state: cancelled")
+	complains(t, s.run("rerun", f.calls[0].Id), 4, "only failed or cancelled calls", "flowcli run "+doThis)
 	again := fakeCall(doThis, 9)
 	again.Id = "call of " + id
 	f.calls = append(f.calls, again)

@@ -33,7 +33,7 @@ func (w *Workflows) outlineOfCall(ctx context.Context, op string, call *messages
 	return info, err
 }
 
-// rerunCall sends a completed call with a policy again, with the same arguments, tags and policy.
+// rerunCall sends a completed call again, with the same arguments, tags and policy.
 func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call, m *messages.RerunRequest, key, owner string) (*messages.SubmitResponse, error) {
 	subject := "call " + m.Id
 	if err := checkCallRerun(op, subject, old, m); err != nil {
@@ -52,6 +52,7 @@ func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call
 		}
 		e := &messages.Enqueue{Id: messages.NewCallID(key, to.Partition, 0).Bytes(), Socket: to.ID, Arguments: shallow(old.Arguments), Owner: owner,
 			Priority: old.Priority, Tracking: old.Tracking, Parent: old.Id, Tags: old.Tags, RunTags: old.RunTags, Policy: old.Policy}
+		e.NotBefore = startOfRerun(old)
 		enqueued, position, err := w.accept(ctx, to.Partition, newSending(w.cluster, e))
 		if err == nil {
 			response = &messages.SubmitResponse{Id: calls.IDText(e.Id), State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}
@@ -64,6 +65,7 @@ func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call
 	if _, err := w.Calls.DropLetterOf(ctx, old); err != nil {
 		return nil, letterRemains(op, subject, response.Id, err)
 	}
+	response.Warning = droppedByRerun(old)
 	return response, nil
 }
 

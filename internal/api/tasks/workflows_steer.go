@@ -178,6 +178,10 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 		response, err := w.rerunCall(bounded, op, old, m, key, owner)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, "call "+m.Id))
 	}
+	if isCancelledCall(old) && m.FromTurn == 0 {
+		response, err := w.rerunCancelled(bounded, op, old, m, key, owner)
+		return rpc.Respond(response, rpc.Annotate(ctx, err, op, "call "+m.Id))
+	}
 	if old.Kind.Durable() {
 		response, err := w.rerunDurable(bounded, op, old, m, key, owner)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, "call "+m.Id))

@@ -396,8 +396,8 @@ class Result(CallHandle, Generic[R]):
         self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "answerId": _client.new_key(), **fields})
 
     def rerun(self, start: str | int | None = None, given: Any = ..., same_code: bool = False) -> Result[R]:
-        """Reruns a completed workflow as a new one, and returns its `Result`. If this handle refers to a failed call
-        instead of a workflow, the call is sent again unchanged.
+        """Reruns a completed workflow as a new one, and returns its `Result`. If this handle refers to a failed or
+        cancelled call instead of a workflow, the call is sent again unchanged.
 
         By default, the rerun starts at the part that failed, and reuses the results of earlier parts. To start
         elsewhere, pass a part's path as `start`, or pass `"root"` to rerun everything. `given` replaces the input of
@@ -411,10 +411,13 @@ class Result(CallHandle, Generic[R]):
         """
         old = self._workflow()
         durable = str(old.get("kind")).startswith("FUNCTION_DURABLE")
+        key = _client.new_key()
         if not old.get("isWorkflow") and not durable and "policy" not in old and start is None and given is ... and not same_code:
-            return self._redrive(old)
+            if old.get("state") != "cancelled":
+                return self._redrive(old)
+            key = f"flow.rerun/{old['id']}"  # as in flowcli, so that the call is rerun only once
         origin = {"fromTurn": start} if durable and isinstance(start, int) else {"from": _path(start)}
-        request = {"id": old["id"], **origin, "key": _client.new_key(), "sameCode": same_code}
+        request = {"id": old["id"], **origin, "key": key, "sameCode": same_code}
         with contextlib.ExitStack() as uploads:
             if given is not ...:
                 request["data"] = uploads.enter_context(_encoding.uploaded(given, self._group.network or _client.current(), edition=self._edition))
@@ -425,7 +428,7 @@ class Result(CallHandle, Generic[R]):
 
     def _redrive(self, call: Mapping[str, Any]) -> Result[R]:
         if call.get("state") not in ("failed", "expired"):
-            raise Refused(f"call {self.id} is {call.get('state')}, and only failed calls can be rerun; use submit() for a new call")
+            raise Refused(f"call {self.id} is {call.get('state')}, and only failed or cancelled calls can be rerun; use submit() for a new call")
         (sent,) = self._ask("Tasks/RedriveDead", {"ids": [self.id]})["redriven"]
         if "error" in sent:
             raise Refused(f"call {self.id} cannot be rerun: {sent['error'].get('reason', '')}")

@@ -455,6 +455,14 @@ class Node(unittest.TestCase):
         again = sent.rerun()
         self.assertEqual((again.exception(60).message, again.id == sent.id), ("because", False))
 
+    def test_a_cancelled_call_is_rerun_once(self):
+        sent = sample("fail").options(delay="1h").submit("because")
+        sent.cancel()
+        again = sent.rerun()
+        self.assertNotEqual(again.id, sent.id)
+        self.assertEqual([sent.rerun().id, flowcli("rerun", sent.id).stdout.strip()], [again.id, again.id])
+        self.assertEqual(again.cancel(), "cancelled")
+
     def test_rerun_warns_of_a_remaining_dead_letter(self):
         def letters():
             return flowcli("ls", "dead", "-s", "fails_at_once").stdout

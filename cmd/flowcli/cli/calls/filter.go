@@ -75,7 +75,7 @@ func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error
 		Tags: f.tags.Items, Stalled: f.Stalled,
 	}
 	if len(request.Tags) > 0 && f.Search.given() && !f.Stalled {
-		return nil, messages.Errorf(messages.Invalid, "list calls", "", "--tag cannot be used with --text, --type or --until")
+		return nil, messages.Errorf(messages.Invalid, "list calls", "", "--tag cannot be used with --text, --type, --until or --argument")
 	}
 	var err error
 	if request.Tracking, err = ExpandID(ctx, net, f.Tracking); err != nil {
@@ -171,7 +171,7 @@ func TakesFilters(c *cli.CLI, cmd *cobra.Command, many func(cmd *cobra.Command, 
 		if cmd.Annotations[OnlyStalled] != "" && f.given() {
 			f.Stalled = true
 		}
-		others := slices.ContainsFunc([]string{"unfinished", "tracking", "task", "state", "since", "text", "type", "until", "tag"}, func(name string) bool { return cmd.Flag(name).Changed })
+		others := slices.ContainsFunc([]string{"unfinished", "tracking", "task", "state", "since", "text", "argument", "type", "until", "tag"}, func(name string) bool { return cmd.Flag(name).Changed })
 		switch {
 		case named && others:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "an ID and a filter cannot be used together")

@@ -113,7 +113,7 @@ func findCalls(ctx context.Context, c *cli.CLI, net *client.Client, f *ListFlags
 	}
 	if request.Search != nil {
 		if f.Ascend {
-			return nil, messages.Errorf(messages.Invalid, "list calls", "--ascend", "this flag cannot be used with --text, --type or --until, because searches always list the newest calls first")
+			return nil, messages.Errorf(messages.Invalid, "list calls", "--ascend", "this flag cannot be used with --text, --type, --until or --argument, because searches always list the newest calls first")
 		}
 		found, err := searchPage(ctx, c, net, request, f.Rows, f.Page)
 		f.atLeast = found.GetTotal() > int64(f.Page)*int64(f.Rows) // the search stopped there

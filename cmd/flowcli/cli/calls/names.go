@@ -121,8 +121,11 @@ func isOnError(call *messages.CallInfo) bool {
 // isRedrive reports whether a call was created by retrying its parent, from whose ID its own is derived.
 func isRedrive(call *messages.CallInfo) bool {
 	id, err := messages.ParseCallID(call.Id)
-	return err == nil && messages.DeriveCallID(call.Parent, "redrive", 1, id.Partition()) == id
+	return err == nil && (messages.DeriveCallID(call.Parent, "redrive", 1, id.Partition()) == id || messages.NewCallID(RerunKey(call.Parent), id.Partition(), 0) == id)
 }
+
+// RerunKey returns the idempotency key for the rerun of a cancelled call. The Python package uses the same.
+func RerunKey(id string) string { return "flow.rerun/" + id }
 
 // lastCall returns the latest call that the user submitted or retried. It skips calls created by plugs,
 // steps and functions.

@@ -23,17 +23,21 @@ type Search struct {
 	text, kind string
 	until      flagvalue.Since
 	actor      *cli.Actor // nil selects the calls of all actors and functions
+	arguments  argumentFlag
 }
 
 func (s *Search) Define(cmd *cobra.Command) {
 	s.until.Now = time.Now
 	flags := cmd.Flags()
 	flags.StringVar(&s.text, "text", "", "search IDs, names, arguments, results and errors for this text, ignoring case; arguments and results over 256 KiB are not searched")
+	flags.Var(&s.arguments, "argument", "with --socket, select calls that were sent with exactly this argument, such as tenant=acme or order.customer=7")
 	flags.StringVar(&s.kind, "type", "", "filter by exception class, such as ValueError; subclasses also match, and the module name is optional")
 	flags.Var(&s.until, "until", "select calls received before this time, in the same format as --since")
 }
 
-func (s *Search) given() bool { return s.text != "" || s.kind != "" || s.until.Text != "" }
+func (s *Search) given() bool {
+	return s.text != "" || s.kind != "" || s.until.Text != "" || len(s.arguments) > 0
+}
 
 // Query is a list request with an optional search.
 type Query struct {
@@ -52,8 +56,15 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	list, looked := wanted.ListCallsRequest, int64(0)
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,
 		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows}
+	filters, err := wanted.Search.arguments.filters(ctx, net, list.Socket)
+	if err != nil {
+		return err
+	}
 	for {
 		page, err := wanted.find(ctx, net, request)
+		if err == nil {
+			page.Calls, err = filterByArguments(ctx, net, page.Calls, filters)
+		}
 		if err != nil {
 			return err
 		}

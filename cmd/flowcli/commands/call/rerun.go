@@ -1,25 +1,28 @@
 package call
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
 
-// NewRerun extends cmd, which is a new `workflow rerun`, to accept failed calls.
+// NewRerun extends cmd, which is a new `workflow rerun`, to accept failed and cancelled calls.
 func NewRerun(c *cli.CLI, cmd *cobra.Command) *cobra.Command {
 	cmd.Use = "rerun [ID]"
 	cmd.Aliases = []string{"retry"}
 	cmd.Short = "Rerun a failed workflow or call"
 	cmd.Long = `Rerun a failed workflow or call, and print the ID of the new call.
 
-A workflow restarts from the part that failed, or from the part set with --from. A call
-runs again with its original arguments.
+A workflow restarts from the part that failed, or from the part set with --from. A failed or
+cancelled call runs again with its original arguments and tags, but only once. Its ID and
+idempotency key still lead to the original call.
 
 With --state queued and other filters, no call is rerun. Instead, the calls and steps that are
 waiting for a retry become due now, and the IDs of the calls are printed. This adds no
@@ -56,26 +59,40 @@ With --stalled, stalled calls and steps continue under their own IDs, with all t
 					WithHint("to change the call's arguments before a rerun, use: flowcli dead edit %s", id)
 			}
 		}
-		if state := view.CallState(call); state == "finished" || state == "cancelled" || !view.HasEnded(call) {
-			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "only failed calls can be rerun (state: %s)", state).WithHint("to create a new call, use flowcli run %s …; to list failed calls, use flowcli ls dead", call.Socket)
+		if state := view.CallState(call); state == "finished" || !view.HasEnded(call) {
+			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "only failed or cancelled calls can be rerun (state: %s)", state).WithHint("to create a new call, use flowcli run %s …; to list failed calls, use flowcli ls dead", call.Socket)
 		}
-		sent, err := net.RedriveDead(cmd.Context(), []string{id}, c.User)
+		again, err := sendAgain(cmd.Context(), c, net, call)
 		if err != nil {
 			return err
 		}
-		for _, again := range sent {
-			if again.Error != nil {
-				return again.Error.Err()
-			}
-			if wait, _ := cmd.Flags().GetBool("wait"); wait {
-				return printResult(cmd.Context(), c, net, again.Call, 0)
-			}
-			if _, err := fmt.Fprintln(c.Out, again.Call); err != nil {
-				return err
-			}
+		if wait, _ := cmd.Flags().GetBool("wait"); wait {
+			return printResult(cmd.Context(), c, net, again, 0)
 		}
-		return nil
+		_, err = fmt.Fprintln(c.Out, again)
+		return err
 	}
 	retriesWithFilters(c, cmd)
 	return cmd
+}
+
+// sendAgain reruns a failed or cancelled call, and returns the new call's ID. Repeating it returns the same ID.
+func sendAgain(ctx context.Context, c *cli.CLI, net *client.Client, call *messages.CallInfo) (string, error) {
+	if view.CallState(call) != "cancelled" {
+		sent, err := net.RedriveDead(ctx, []string{call.Id}, c.User)
+		if err != nil {
+			return "", err
+		}
+		if sent[0].Error != nil {
+			return "", sent[0].Error.Err()
+		}
+		return sent[0].Call, nil
+	}
+	sent, err := net.Rerun(ctx, &messages.RerunRequest{Id: call.Id, Key: calls.RerunKey(call.Id), Owner: c.User})
+	if sent.GetDuplicate() {
+		c.Notef("call %s was already rerun", call.Id)
+	} else if sent.GetWarning() != "" {
+		c.Notef("%s", sent.Warning)
+	}
+	return sent.GetId(), err
 }

@@ -29,7 +29,7 @@ func noteUnkeyed(ctx context.Context, c *cli.CLI, net *client.Client, socket str
 		count = "at least " + count
 	}
 	c.Notef("this does not apply to the %s that %s had already queued without a key, and those run first; to cancel the calls of one tenant, run:\n"+
-		"  flowcli call cancel -s %s --state queued --text TENANT", count, socket, view.ShellWord(socket))
+		"  flowcli call cancel -s %s --state queued --argument NAME=TENANT", count, socket, view.ShellWord(socket))
 }
 
 // unkeyed counts the calls without a key at the start of a list of queued calls.
