@@ -147,7 +147,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Durable calls cannot continue until they are repaired. Run flowcli workflow ls --stalled."
-          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#durable-calls-stall
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#retries-keep-failing
       - alert: FlowCallsFail
         expr: sum(rate(flow_calls_ended_total{state=~"failed|expired"}[5m])) > 0.05 * sum(rate(flow_calls_ended_total[5m]))
         for: 5m

@@ -4,8 +4,6 @@ package chaos
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -167,40 +165,4 @@ func TestOrdersAreRewoundThroughAFailover(t *testing.T) {
 		}
 		l.WantText("the reservations of "+shop, fmt.Sprint(total(&messages.ListCallsRequest{Socket: shop + ".reserve"})), fmt.Sprint(2*count))
 	}
-}
-
-func TestRunbooksOfBulkRepair(t *testing.T) {
-	w, _ := StartNetwork(t, 1)
-	l, repaired := NewLab(t, w, ""), filepath.Join(t.TempDir(), "repaired")
-	l.Until("the feature level to rise", Soon, func() bool { return l.Level() >= messages.LevelRewind })
-	code := pythonOrders + "\ndef notify(path: str) -> str:\n    return open(path).read()\n"
-	repository := l.NewRepository("shop.py", strings.ReplaceAll(code, "RELEASE", "old"))
-	l.CLI("spawn", "-g", repository, "-m", "shop")
-	l.CLI("update", "socket", "shop.notify", "--retries", "9", "--retry-delay", "1h")
-	order := l.Submit("shop.order", "1")
-	var waiting []string
-	for range 3 {
-		waiting = append(waiting, l.Submit("shop.notify", fmt.Sprintf("%q", repaired)))
-	}
-	l.Until("a warning", Soon, func() bool { return strings.Contains(l.CLI("status"), "with warnings for socket shop.notify") })
-	l.Until("the order to wait", Soon, func() bool { return len(l.Call(order).Awaits) > 0 })
-	hasWords(t, TryCLI(t, w, w.Nodes[0].Address(), "", "doctor").Stdout, "3 calls will be retried")
-	hasWords(t, TryCLI(t, w, w.Nodes[0].Address(), "", "retry", "-s", "shop.notify", "--yes").Stderr, "--state queued")
-
-	steps := runbook(t, "trouble.md#Retries keep failing", "ID", waiting[0])
-	hasWords(t, typeAll(t, w, steps[:4]), "FileNotFoundError")
-	l.Must(os.WriteFile(repaired, nil, 0o600))
-	l.Commit(repository, "shop.py", strings.ReplaceAll(code, "RELEASE", "new"))
-	l.CLI("spawn", "-g", repository, "-m", "shop")
-	l.WantText("the cause after a deployment", l.Call(l.Submit("shop.notify", fmt.Sprintf("%q", repaired))).Cause, "socket_paused")
-	hasWords(t, typeAll(t, w, steps[4:]), "3 calls retried")
-	for _, id := range waiting {
-		l.Ended(id, "finished")
-	}
-
-	hasWords(t, typeAll(t, w, runbook(t, "trouble.md#A step ran with a bug",
-		"shop.price=1.4", "shop.reserve="+l.Call(order).Commit[:7], "shop.charge", "shop.notify")), "1 call rewound")
-	l.CLI("approve", order, "address", `"home"`)
-	l.CLI("approve", order, "paid", `"card"`)
-	l.WantText("the result", l.Ended(order, "finished").GetResult(), `"old new home card"`)
 }

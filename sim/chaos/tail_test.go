@@ -114,7 +114,7 @@ func TestDoctorNamesTheVoterThatADoubtWaitsFor(t *testing.T) {
 	appendToLogs(t, damaged, damagedBatch)
 	start(t, damaged, healthy)
 	eventually(t, "doctor to name the missing voter", func() bool {
-		out := TryCLI(t, w, healthy.Address(), "", "doctor")
+		out := TryCLI(t, w, healthy.Address(), "", strings.Fields(runbook(t, "trouble.md#Damaged end of a log")[0])[1:]...)
 		text := strings.Join(strings.Fields(out.Stdout), " ")
 		return out.Code != 0 && strings.Contains(text, "waiting for voter "+lost.Name) && strings.Contains(text, "restart "+damaged.Name+" with --restored")
 	})

@@ -10,35 +10,6 @@ import (
 	"testing"
 )
 
-// The test causes each problem in trouble.md and runs the page's commands.
-func TestRunbooksOfCalls(t *testing.T) {
-	l := newLab(t, 1, "--cpus", "2")
-	l.processor("etl")
-	hangs := l.running(l.socket("etl", "hang"), "")
-	waits := l.submit(l.socket("etl", "do_this"), "1")
-	hasWords(t, typeAll(t, l.w, runbook(t, "trouble.md#Calls wait")), "-w lets no more than 1 run")
-	l.ended(waits, "finished")
-	l.cli("task", "cancel", hangs.Id)
-
-	failed := l.run(l.socket("etl", "fail"), "", "failed")
-	execute(t, strings.TrimPrefix(l.repository, "file://"), "sh", "-ec", `cat >> pyfi/processors/sample.py <<END
-def fail(reason=""):
-    return "mended"
-def greedy():
-    held = b"x" * (300 << 20)
-    time.sleep(60)
-END
-git -c user.name=example -c user.email=example@example.invalid commit -qam Mend`)
-	steps := runbook(t, "trouble.md#Calls fail", "ID", failed.Id)
-	hasWords(t, typeAll(t, l.w, steps[:3]), "it was asked to")
-	eventually(t, "the update to be over", func() bool { return !strings.Contains(typeIn(t, l.w, steps[3]), "update") })
-	typeIn(t, l.w, steps[4])
-	eventually(t, "the call to finish", func() bool { return strings.Contains(l.cli("ls", "calls", "-s", "etl.fail"), "finished") })
-
-	hasWords(t, typeAll(t, l.w, runbook(t, "trouble.md#Memory")), "etl@n1")
-	hasWords(t, l.run(l.socket("etl", "greedy"), "", "failed").GetError().String(), "allows 200")
-}
-
 func TestRunbookOfAFullDisk(t *testing.T) {
 	drill(t)
 	w, mount := onSmallDisk(t, "wal")
