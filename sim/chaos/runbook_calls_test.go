@@ -86,6 +86,7 @@ func retriesKeepFailing(o *operator) {
 	saga, hopeless := o.Submit("shop.invoice", ""), []string{o.Submit("shop.parse", `"one"`), o.Submit("shop.parse", `"two"`)}
 	o.Until("the child to stall", Soon, func() bool { return len(o.calls("shop.parse", "--stalled")) == 3 })
 	o.awaitCause(stalled, "stalled")
+	o.WantText("the stalled calls with an argument", fmt.Sprint(o.calls("shop.parse", "--stalled", "--argument", "text=one")), fmt.Sprint(hopeless[:1]))
 	o.through("socket pause")
 
 	o.write("provider", "sent")
@@ -109,6 +110,23 @@ func retriesKeepFailing(o *operator) {
 	}
 	o.Ended(hopeless[0], "failed")
 	o.finishes(hopeless[1], `"sent by hand"`)
+}
+
+func bankIsDown(o *operator) {
+	o.deploy("shop")
+	o.fill("shop.alert", "shop.send")
+	o.through("update processor")
+	payment, hopeless := o.Submit("shop.pay", ""), o.Submit("shop.parse", `"one"`)
+	o.Until("two notices", Soon, func() bool { return len(o.calls("shop.send")) == 2 })
+	hasWords(o.T, o.through("ls calls"), "shop.pay")
+	o.write("bank", "")
+	hasWords(o.T, o.through("retry"), "1 call")
+	o.finishes(payment, `"paid"`)
+	o.fill("ID", hopeless)
+	o.confirm("resolve")
+	o.through("resolve")
+	o.finishes(hopeless, `"paid by hand"`)
+	o.omit("workflow upgrade", "it only names a command")
 }
 
 func stepRanWithABug(o *operator) {
@@ -180,13 +198,25 @@ func orderIsWithdrawn(o *operator) {
 		return strings.TrimSpace(o.CLI("run", "shop.send", "--no-wait", "--delay", "1h", "--tag", tag))
 	}
 	withdrawn, other := send("order=7"), send("order=70")
-	o.fill("--unfinished", "--unfinished --yes")
+	o.confirm("--unfinished")
 	o.through("call cancel")
 	o.WantText("the states", o.Call(withdrawn).State+" "+o.Call(other).State, "cancelled queued")
 }
 
+// summarize sends a tenant's call to a function with a shared limit.
+func (o *operator) summarize(tenant string) string {
+	return strings.TrimSpace(o.CLI("run", "shop.summarize", "--run-tag", "tenant="+tenant, "--no-wait"))
+}
+
 func tenantFloods(o *operator) {
 	o.deploy("shop", "-w", "1")
+	o.CLI("socket", "pause", "shop.summarize")
+	flooding, other := o.summarize("acme"), o.summarize("acme-labs")
+	o.through("update limit")
+	o.CLI("socket", "resume", "shop.summarize")
+	o.finishes(other, `"summary"`)
+	o.awaitCause(flooding, "shared_limit")
+
 	busy := o.Submit("shop.hang", "")
 	o.awaitHanging(1)
 	for table := range 4 {
@@ -222,6 +252,7 @@ func failureIsReproduced(o *operator) {
 	typeIn(o.T, o.Network, `! flowcli run etl.parse '"1,000"'`)
 	o.push("new")
 	o.omit("reproduce", "it only names the command")
+	o.confirm("last")
 	o.watch("--pdb", "(Pdb)")
 	hasWords(o.T, o.through("--working"), "1000")
 	o.omit("flowcli run", "it only names a command")

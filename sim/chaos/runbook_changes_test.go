@@ -18,7 +18,7 @@ func fileIsApplied(o *operator) {
 	o.start(1)
 	o.Commit(o.Repository, "network.yaml", "name: shop\nqueues: [{name: orders}]\n")
 	hasWords(o.T, o.through("plan"), "orders")
-	o.fill("apply", "apply --yes")
+	o.confirm("apply")
 	o.through("apply")
 	o.Get(messages.Kind_KIND_QUEUE, "orders")
 }
@@ -27,6 +27,17 @@ func functionIsScheduled(o *operator) {
 	o.deploy("reports")
 	hasWords(o.T, o.through("preview"), "06:30")
 	o.watch("ls schedules", "reports.send")
+}
+
+func limitIsRaised(o *operator) {
+	o.deploy("shop")
+	o.CLI("update", "limit", "shop", "llm", "--rate", "1/h")
+	o.finishes(o.summarize("acme"), `"summary"`)
+	waiting := o.summarize("acme")
+	o.awaitCause(waiting, "shared_limit")
+	hasWords(o.T, o.through("ls limits"), "acme")
+	o.through("--concurrency")
+	o.finishes(waiting, `"summary"`)
 }
 
 func workflowIsApproved(o *operator) {

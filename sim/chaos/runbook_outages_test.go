@@ -14,13 +14,13 @@ import (
 
 func nothingIsWrong(o *operator) {
 	o.start(1)
-	o.watch("doctor", "ok")
+	o.watch("doctor", "failed calls | fine")
 }
 
 func nodeIsDown(o *operator) {
 	o.start(3)
 	o.Network.Nodes[2].Kill()
-	o.watch("network", "n3 is down")
+	o.watch("network", "| down |")
 	StartNodes(o.T, o.Network.Nodes[2])
 	o.AwaitReady()
 }
@@ -100,7 +100,7 @@ func backupIsBehind(o *operator) {
 	store.setUp(l)
 	store.SetOverride(s3test.Down)
 	o.CLI("add", "queue", "-n", "late")
-	o.watch("doctor", "503")
+	o.watch("doctor", "Service Unavailable")
 	store.SetOverride(nil)
 	l.backedUp()
 	o.fill("key.txt", store.keyFile)

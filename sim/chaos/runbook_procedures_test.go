@@ -34,6 +34,8 @@ var incidents = map[string]func(*operator){
 	"durable-functions.md#Repair a stalled or failed call": durableCallsStall,
 	"execution.md#Dead letters":                            argumentIsWrong,
 	"execution.md#Find calls by tag":                       orderIsWithdrawn,
+	"execution.md#Shared limits":                           limitIsRaised,
+	"execution.md#Stall instead of failing":                bankIsDown,
 	"execution.md#Stop a flood":                            tenantFloods,
 	"schedules.md#Schedule a function":                     functionIsScheduled,
 	"testing.md#Reproduce a failure":                       failureIsReproduced,
@@ -90,7 +92,7 @@ func TestRunbooksWorkAsWritten(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch {
 		case incidents[name] != nil:
-			t.Run(name, func(t *testing.T) {
+			t.Run(strings.Replace(name, ".md#", " ", 1), func(t *testing.T) {
 				t.Parallel()
 				o := &operator{Lab: &Lab{T: t}, remaining: all[name]}
 				if incidents[name](o); len(o.remaining) > 0 {
@@ -153,6 +155,9 @@ func (o *operator) write(name, text string) string {
 func (o *operator) fill(placeholder, value string) {
 	o.words = append([]string{placeholder, value}, o.words...)
 }
+
+// confirm adds --yes after a word of the following commands, where a reader would answer a prompt.
+func (o *operator) confirm(word string) { o.fill(word, word+" --yes") }
 
 // next removes the next command, which must contain a text, and returns it as a script.
 func (o *operator) next(text string) string {

@@ -18,7 +18,7 @@ func TestRerunOfACancelledCallKeepsItsSettingsOrWarns(t *testing.T) {
 	s.Quickstart(2)
 	s.RaiseLevel()
 	steers, ctx := messagesconnect.NewWorkflowsClient(http.DefaultClient, s.URL), t.Context()
-	for _, policy := range []*messages.StepPolicy{nil, {Retries: new(int32)}} {
+	for _, policy := range []*messages.StepPolicy{nil, {Retries: new(uint32)}} {
 		sent, err := s.Tasks.Submit(ctx, connect.NewRequest(&messages.RunRequest{Socket: "sample.do_something", Data: apitest.Data("7"),
 			Delay: 3_600_000, Priority: 3, Tags: []string{"tenant=acme"}, Policy: policy}))
 		if err != nil {

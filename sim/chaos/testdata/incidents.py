@@ -1,12 +1,15 @@
 """The app of TestRunbooksWorkAsWritten, which fills in the two constants. The release "old" has bugs."""
 
+import subprocess
 import time
 from pathlib import Path
 
-from elasticcode import durable, event, task
+from elasticcode import Limit, durable, event, task
 
 RELEASE = "{release}"
 FOLDER = Path("{folder}")
+
+llm = Limit("llm", per_tag="tenant")
 
 
 def _record(name, value):
@@ -52,6 +55,18 @@ def notify():
     return (FOLDER / "provider").read_text()
 
 
+@task(retries=0)
+def pay():
+    if not (FOLDER / "bank").exists():
+        raise ConnectionError("the bank is down")
+    return "paid"
+
+
+@task(shared_limit=llm)
+def summarize():
+    return "summary"
+
+
 @task
 def reserve():
     return RELEASE
@@ -82,5 +97,5 @@ async def invoice():
 @durable
 async def impure():
     if RELEASE == "old":
-        time.sleep(1)
+        subprocess.run("true", check=True)
     return RELEASE

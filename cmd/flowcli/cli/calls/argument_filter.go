@@ -102,15 +102,21 @@ func (f argumentFilter) matches(args *messages.Arguments) bool {
 	return text == f.value
 }
 
-// filterByArguments returns the calls that match all filters.
-func filterByArguments(ctx context.Context, net *client.Client, calls []*messages.CallInfo, filters []argumentFilter) ([]*messages.CallInfo, error) {
+// filterByArguments wraps see, so that it receives only the calls that match all filters.
+func filterByArguments(ctx context.Context, net *client.Client, filters []argumentFilter, see func([]*messages.CallInfo) error) func([]*messages.CallInfo) error {
 	if len(filters) == 0 {
-		return calls, nil
+		return see
 	}
-	if err := withArguments(ctx, net, calls); err != nil {
-		return nil, err
+	return func(calls []*messages.CallInfo) error {
+		if err := withArguments(ctx, net, calls); err != nil {
+			return err
+		}
+		calls = slices.DeleteFunc(calls, func(call *messages.CallInfo) bool {
+			return slices.ContainsFunc(filters, func(f argumentFilter) bool { return !f.matches(call.Arguments) })
+		})
+		if len(calls) == 0 {
+			return nil
+		}
+		return see(calls)
 	}
-	return slices.DeleteFunc(calls, func(call *messages.CallInfo) bool {
-		return slices.ContainsFunc(filters, func(f argumentFilter) bool { return !f.matches(call.Arguments) })
-	}), nil
 }

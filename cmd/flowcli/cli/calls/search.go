@@ -50,21 +50,19 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	if wanted.Search == nil {
 		return ForEachPage(ctx, net, wanted.ListCallsRequest, see)
 	}
+	filters, err := wanted.Search.arguments.filters(ctx, net, wanted.Socket)
+	if err != nil {
+		return err
+	}
+	see = filterByArguments(ctx, net, filters, see)
 	if wanted.Stalled {
 		return forEachStalled(ctx, net, wanted, see)
 	}
 	list, looked := wanted.ListCallsRequest, int64(0)
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,
 		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows}
-	filters, err := wanted.Search.arguments.filters(ctx, net, list.Socket)
-	if err != nil {
-		return err
-	}
 	for {
 		page, err := wanted.find(ctx, net, request)
-		if err == nil {
-			page.Calls, err = filterByArguments(ctx, net, page.Calls, filters)
-		}
 		if err != nil {
 			return err
 		}
