@@ -146,7 +146,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Durable calls cannot continue until they are repaired. Run flowcli workflow ls --stalled."
+          summary: "Calls have stalled. Run flowcli ls calls --stalled."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#retries-keep-failing
       - alert: FlowCallsFail
         expr: sum(rate(flow_calls_ended_total{state=~"failed|expired"}[5m])) > 0.05 * sum(rate(flow_calls_ended_total[5m]))

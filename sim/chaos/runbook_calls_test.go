@@ -5,6 +5,7 @@ package chaos
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -223,6 +224,7 @@ func tenantFloods(o *operator) {
 		o.Submit("shop.export", fmt.Sprintf(`["acme", %d]`, table))
 	}
 	o.CLI("run", "shop.export", "table=4", "tenant=acme", "--no-wait")
+	backlog := o.calls("shop.export")
 	others := []string{o.Submit("shop.export", `["acme-labs", 0]`), o.Submit("shop.export", `["bob", "acme"]`)}
 	o.through("call cancel")
 	rerun := o.next("rerun")
@@ -234,10 +236,10 @@ func tenantFloods(o *operator) {
 	held := o.calls("shop.export", "--state", "queued")
 	o.WantText("the held calls", fmt.Sprint(len(held), " ", o.Call(held[0]).Cause), "5 key_paused")
 	o.through("--resume")
-	for _, id := range held {
-		o.Ended(id, "finished")
+	for i, id := range held {
+		o.WantText("the original at this position", o.Ended(id, "finished").Parent, backlog[i])
 	}
-	o.WantText("the tenant's exports", o.recorded("acme"), "0 1 2 3 4")
+	o.WantText("the tenant's exports", fmt.Sprint(slices.Sorted(strings.FieldsSeq(o.recorded("acme")))), "[0 1 2 3 4]")
 
 	o.CLI("socket", "pause", "shop.reserve")
 	parent := o.Submit("shop.order", "")

@@ -1,6 +1,6 @@
 """The app of TestRunbooksWorkAsWritten, which fills in the two constants. The release "old" has bugs."""
 
-import subprocess
+import asyncio
 import time
 from pathlib import Path
 
@@ -97,5 +97,5 @@ async def invoice():
 @durable
 async def impure():
     if RELEASE == "old":
-        subprocess.run("true", check=True)
+        await asyncio.to_thread(print)
     return RELEASE
