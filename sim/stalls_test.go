@@ -17,7 +17,14 @@ func TestSnoozesStallsAndDeadlinesKeepTheirGuarantees(t *testing.T) {
 	}
 	counts := map[string]int{}
 	for seed := *firstSeed; seed < *firstSeed+episodes; seed++ {
-		w := newStatefulWalk(t, seed, counts)
+		sockets := standin.Sockets()
+		if seed%3 == 0 {
+			sockets = standin.LimitedSockets()
+		}
+		w := newWalk(t, seed, counts, sockets)
+		for _, p := range w.sides {
+			w.do(p, &messages.ConfigureLimits{Processor: p.processor, Limits: []*messages.DeclaredLimit{standin.Limit()}})
+		}
 		w.outages = true
 		ended := w.run()
 		for _, v := range w.judge() {

@@ -26,10 +26,8 @@ func OutageScenario(rng *rand.Rand) []Action {
 	case 3:
 		g.add(10, Action{Verb: SubmitBatch, Target: processor + ".slow", Calls: []*messages.Arguments{arguments(Throttled, "x"), arguments(Throttled, "y")}})
 	case 4:
-		socket := pick(g, Transfer, Deposit)
-		f, _ := Find(socket)
 		for range 3 {
-			g.submit(processor+"."+socket, g.transfer(Throttled)[:len(f.Takes)]...)
+			g.submit(processor+"."+Transfer, g.transfer(Throttled)...)
 		}
 	default:
 		socket := pick(g, "shop.single", "shop.single", "bank.double", "bank.paced", "shop.joined", "shop.replaced", "bank.debounced")

@@ -85,7 +85,7 @@ func TestMistypedWordsGetTheNearest(t *testing.T) {
 		"frobnicate":              "see flowcli --help",
 		"add queue -n":            "-n TEXT",
 		"add":                     "missing subcommand; choose one of: argument, backup, join-token, plug, privilege, processor, queue, quota, repository, role, scheduler, secret, sink, socket, source, token, user, workflow",
-		"task":                    "missing subcommand; choose one of: artifacts, cancel, code, list, logs, result, run, show, update",
+		"task":                    "missing subcommand; choose one of: artifacts, cancel, code, list, logs, resolve, result, run, show, update",
 		"ls calls extra":          "unexpected argument",
 		"task run x -d 1":         "task run -s x …, or flowcli run x …",
 		"-o xml whoami":           `--output "xml": output format must be one of table, wide, classic`,

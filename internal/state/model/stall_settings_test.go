@@ -41,7 +41,7 @@ func TestOnStallFindsASocketThatIsCreatedLater(t *testing.T) {
 	w.reportsApp(w.manifest(1, "a.plain"))
 	w.pushApp("c2", false)
 	w.do(setOnProcessor("on_stall", &messages.Processor{OnStall: "alert"}))
-	w.do(&messages.Create{Object: &messages.Object{Id: "alert-id", Name: "alert", Kind: messages.Kind_KIND_SOCKET,
+	w.do(&messages.Create{Object: &messages.Object{Id: derive("alert"), Name: "alert", Kind: messages.Kind_KIND_SOCKET,
 		Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "shop", Queue: "shop", Function: w.told("a.plain").Function}}}})
 	var last *messages.ConfigureProcessor
 	for _, m := range w.sent(1) {
@@ -49,7 +49,7 @@ func TestOnStallFindsASocketThatIsCreatedLater(t *testing.T) {
 			last = c
 		}
 	}
-	if last.GetOnStall() != "alert-id" {
+	if last.GetOnStall() != derive("alert") {
 		t.Errorf("the partition received %v", last)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -11,17 +12,19 @@ import (
 )
 
 // examineStalled reports stalled calls, if there are any.
-func examineStalled(ctx context.Context, net *client.Client) []Finding {
-	stalled, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Stalled: true, Rows: 1}) // other checks report errors
-	if len(stalled.GetCalls()) == 0 || stalled.Calls[0].Stalled == "" {
-		return nil
+func examineStalled(ctx context.Context, net *client.Client) (findings []Finding) {
+	durable, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}) // other checks report errors
+	all, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Stalled: true, Rows: int32(min(durable.GetTotal()+1, messages.MaxPageRows))})
+	report := func(first *messages.CallInfo, total int64, noun, fix string) {
+		findings = append(findings, Finding{"stalled calls", Warn, fmt.Sprintf("%s cannot continue; %s: %s", view.Counted(max(total, 1), noun), first.Socket, first.Stalled), fix})
 	}
-	noun, fix := "call", "fix the cause, then run: flowcli retry --stalled"
-	if durable, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}); durable.GetTotal() >= stalled.Total {
-		noun, fix = "durable call", "list them with flowcli workflow ls --stalled"
+	if len(durable.GetCalls()) > 0 && durable.Calls[0].Stalled != "" {
+		report(durable.Calls[0], durable.Total, "durable call", "list them with flowcli workflow ls --stalled")
 	}
-	first := stalled.Calls[0]
-	return []Finding{{"stalled calls", Warn, fmt.Sprintf("%s cannot continue; %s: %s", view.Counted(max(stalled.Total, 1), noun), first.Socket, first.Stalled), fix}}
+	if i := slices.IndexFunc(all.GetCalls(), func(call *messages.CallInfo) bool { return call.Stalled != "" && !call.Kind.Durable() }); i >= 0 {
+		report(all.Calls[i], all.Total-durable.GetTotal(), "call", "fix the cause, then run: flowcli retry --stalled")
+	}
+	return findings
 }
 
 // examineStallNotices reports the processors whose on_stall names no task of theirs.
