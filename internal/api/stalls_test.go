@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 
@@ -39,4 +40,18 @@ func TestInvalidDeadlinesAreRefused(t *testing.T) {
 	for policy, want := range map[string]string{`"deadline": -1`: "ten years", `"deadline": 315360000001`: "ten years", `"afterRetries": "wait"`: "fail or stall"} {
 		s.expect("Tasks/Submit", `{"socket": "shop.export", "data": "[1]", "policy": {`+policy+`}}`, 400, want)
 	}
+}
+
+func TestResolvingRevealsNoError(t *testing.T) {
+	s := access(t, []string{"CANCEL_TASK", "EDIT_PROCESSOR_CODE"})
+	var call struct{ ID string }
+	sent := s.answers(tokenOf("owner"), "Tasks/Submit", `{"socket": "sample.fails", "policy": {"retries": 0, "afterRetries": "stall"}}`, 200, "")
+	if err := json.Unmarshal([]byte(sent), &call); err != nil {
+		t.Fatal(err)
+	}
+	s.Workers.Wait()
+	request := fmt.Sprintf(`{"id": %q, "fail": true, "key": "k"}`, call.ID)
+	s.answers(tokenOf("right"), "Tasks/ResolveCall", request, 200, `"state":"failed"`)
+	s.withholds(tokenOf("right"), "Tasks/ResolveCall", request, `"error"`, "sample.")
+	s.answers(tokenOf("admin"), "Access/ListAudit", `{}`, 200, `"user":"right"`)
 }

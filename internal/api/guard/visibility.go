@@ -141,11 +141,11 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 	})
 }
 
-// trimControlled reduces the response to a cancellation, pause or resumption to the call's state,
+// trimControlled reduces the response to a cancellation, resolution, pause or resumption to the call's state,
 // unless the caller may read the call. CANCEL_TASK must not reveal a result.
 func (g *Guard) trimControlled(ctx context.Context, procedure string, call *messages.CallInfo) {
 	switch procedure {
-	case messagesconnect.TasksCancelCallProcedure, messagesconnect.WorkflowsPauseProcedure, messagesconnect.WorkflowsResumeProcedure:
+	case messagesconnect.TasksCancelCallProcedure, messagesconnect.TasksResolveCallProcedure, messagesconnect.WorkflowsPauseProcedure, messagesconnect.WorkflowsResumeProcedure:
 		if !g.May(ctx, messagesconnect.TasksGetCallProcedure, &messages.GetCallRequest{Id: call.Id}) {
 			id, state, position := call.Id, call.State, call.Position
 			call.Reset()
