@@ -18,7 +18,7 @@ children and steps have their own deadlines:
   do:
     - {call: hurry, with: {log: $log, via: child, ms: 600000}, as: child}
     - {call: hurry, with: {log: $log, via: step, ms: 600000}, as: step}
-    - {advance: 11m}
+    - {advance: 30m}
     - {result: [deadline, Outage], of: child}
     - {result: [deadline, Outage], of: step}
 

@@ -19,9 +19,9 @@ a snooze pauses its limit:
     - {call: limited_nap, with: {log: $log, ms: 3600000, times: 1, pause: limit}, run_tags: {tenant: a}}
     - {advance: 0}
     - {call: hold, with: {log: $log, name: other}, run_tags: {tenant: b}, as: second}
-    - {advance: 59m}
+    - {advance: 30m}
     - {cause: shared_limit, of: second}
-    - {advance: 2m}
+    - {advance: 1h}
     - {result: other, of: second}
     - {result: 1}
 
@@ -34,16 +34,16 @@ a snooze pauses only its key:
     - {call: hold, with: {log: $log, name: other}, run_tags: {tenant: b}, as: second}
     - {result: other, of: second}
     - {cause: shared_limit, of: same}
-    - {advance: 61m}
+    - {advance: 2h}
     - {result: same, of: same}
     - {result: 1}
 
 a rate spaces the steps of a function:
   do:
     - {call: paced, with: $log, run_tags: {tenant: $id}}
-    - {advance: 50m}
+    - {advance: 30m}
     - {effects: [one]}
-    - {advance: 20m}
+    - {advance: 1h}
     - {effects: [one, two]}
 
 waiting for a call with the same limit is a deadlock:

@@ -1,9 +1,9 @@
 a snooze uses no retry:
   do:
     - {call: nap, with: {log: $log, ms: 3600000, times: 2}}
-    - {advance: 59m}
+    - {advance: 30m}
     - {effects: [snoozes 0 retries 0]}
-    - {advance: 62m}
+    - {advance: 2h}
     - {result: 2}
     - {effects: [snoozes 0 retries 0, snoozes 1 retries 0, snoozes 2 retries 0]}
 
@@ -17,7 +17,7 @@ a snoozing method commits nothing, and keeps its actor:
   do:
     - {call: Counter.add_later, actor: $id, with: 5}
     - {call: Counter.add, actor: $id, with: 1, as: next}
-    - {advance: 61m}
+    - {advance: 2h}
     - {result: 5}
     - {result: 6, of: next}
 

@@ -116,7 +116,7 @@ class OlderNetwork(WithFakeNode):
         for field, tags, socket in [("runTags", {"a": 1}, f.options(retries=1)), ("deadline", {}, f.options(deadline=1))]:
             refuse = status(400, json.dumps({"code": "invalid_argument", "message": "upgrade required: the network is at feature level 13"}))
             for method in ("Run", "Submit", "Send"):
-                self.node.always[method] = lambda handler, field=field, refuse=refuse: refuse(handler) if field.encode() in handler.body else handler.serve()
+                self.node.always[method] = lambda handler, field=field, refuse=refuse: refuse(handler) if json.dumps(field).encode() in handler.body else handler.serve()
             for way, send in WAYS.items():
                 with self.subTest(way, field=field), run_tags(tags), self.assertRaisesRegex(Refused, "upgrade required"):
                     send(socket, (1,), {})
