@@ -27,6 +27,9 @@ func countTagged(s *apitest.Server, tag string) int {
 func TestRunTagsAreValidated(t *testing.T) {
 	const seven = `"a=1", "b=1", "c=1", "d=1", "e=1", "f=1", "g=1", `
 	s, old := servePolicies(t, messages.FeatureLevel), servePolicies(t, messages.LevelRunTags-1)
+	old.Mu.Lock()
+	old.FeatureLevel = messages.LevelRunTags - 1
+	old.Mu.Unlock()
 	for i, sender := range runTagSenders {
 		for tags, reason := range map[string]string{
 			seven + `"h=1", "i=1"`:                 "too many run tags: 9 (limit 8)",
