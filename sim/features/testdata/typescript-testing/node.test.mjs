@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Retry } from "elasticcode";
+import { Retry, Snooze, withRunTags } from "elasticcode";
 import { start } from "elasticcode/testing";
 
 test("an app with fakes", async (t) => {
@@ -42,6 +42,30 @@ test("an app with fakes", async (t) => {
     await assert.rejects(shop.careless.run(), /shop.careless has stalled: .*other arguments/);
     await assert.rejects(node.advance(0), /has stalled/);
   });
+});
+
+test("an app with snoozes, stalls, limits and tags", async (t) => {
+  const failures = [new Snooze({ after: "1d" }), new Error("down")];
+  const node = await start({ app: "provider/ai.js", fakes: { "ai.ask": () => Promise.reject(failures.shift()) } });
+  t.after(node.stop);
+  const ai = node.client.module("ai");
+
+  const asked = await ai.ask.enqueue();
+  await node.advance("23h");
+  assert.equal(failures.length, 1);
+  await node.advance("2h");
+  await assert.rejects(asked.result(), /ai.ask has stalled: .*down/);
+  await node.advance("2d");
+  await assert.rejects(asked.result(), { type: "deadline" });
+
+  const tenant = { tenant: "acme" };
+  assert.deepEqual(await withRunTags(tenant, () => ai.nested.run()), ["deadlock", "deadlock", tenant]);
+
+  const research = await withRunTags(tenant, () => ai.research.enqueue());
+  await node.advance("30m");
+  assert.notEqual(await research.state(), "finished");
+  await node.advance("1h");
+  assert.deepEqual(await research.result(), [{ ...tenant, topic: "tea", found: "1" }, { ...tenant, topic: "tea" }, { ...tenant, stage: "searching" }]);
 });
 
 test("start names what is wrong", async () => {

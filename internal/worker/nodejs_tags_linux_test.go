@@ -1,0 +1,57 @@
+package worker
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestNodeJSCallbackNeverSendsTheRunTagsOfAnotherCall(t *testing.T) {
+	s := inNodeJS(t, `const { bindCall, withRunTags } = elasticcode, { AsyncResource } = require("async_hooks")
+const sent = () => require.main.require("elasticcode/lib/run_tags.cjs").runTagFields()?.runTags.join() ?? ""
+let left
+exports.leave = () => withRunTags({ block: 1 }, () => (left = [AsyncResource.bind(sent), bindCall(sent)]).map((f) => f()))
+exports.run = () => [...left, sent].map((f) => f())`)
+	expect[Ready](s)
+	for i, c := range []struct {
+		function, tag, want string
+		warns               bool
+	}{
+		{"leave", "tenant=a", `OK ["tenant=a,block=1","tenant=a,block=1"]`, false},
+		{"run", "tenant=b", `OK ["","tenant=a,block=1","tenant=b"]`, true},
+		{"run", "tenant=a", `OK ["tenant=a","tenant=a,block=1","tenant=a"]`, false},
+	} {
+		w := work(strconv.Itoa(i), c.function)
+		w.RunTags = &messages.RunTags{Pairs: []string{c.tag}}
+		if err := s.Send(w); err != nil {
+			t.Fatal(err)
+		}
+		if expect[Begun](s); c.warns {
+			expect[Warning](s)
+		}
+		if got := nodeSummary(expect[*Done](s)); got != c.want {
+			t.Errorf("%s with %s: got %s, want %s", c.function, c.tag, got, c.want)
+		}
+	}
+}
+
+func TestNodeJSReplayIgnoresTagsDeadlinesAndLimits(t *testing.T) {
+	s := inNodeJS(t, `const { call, step, thisCall, withRunTags } = elasticcode
+const send = (added, sharedLimit) => Promise.race([call({ socket: "a.b", ...added }), call({ socket: "a.b", retries: 1, ...added }), step("c", () => {}, { sharedLimit, ...added })])
+exports.before = async () => send()
+exports.after = async () => {
+  thisCall().setTags({ replayed: 1 })
+  await withRunTags({ tenant: "a" }, () => send({ deadline: 1, afterRetries: "stall" }, "llm"))
+  thisCall().setTags({ live: 1 })
+}`)
+	expect[Ready](s)
+	j := newNodeJournal(s, "before", true)
+	j.version = 3
+	j.turn()
+	j.work.Function = "after"
+	if d := j.turn(nodeResult(1, "1"), nodeResult(3, "3")); d.Failure != nil || !slices.Equal(d.SetTags, []string{"live=1"}) {
+		t.Errorf("got %s with the tags %q", nodeSummary(d), d.SetTags)
+	}
+}
