@@ -195,8 +195,8 @@ func TestNodeJSReportsSchemasAndDiscardedAnswers(t *testing.T) {
 	t.Parallel()
 	// Like zod with a random default, this schema runs the user's code. That must not change a replay.
 	s, _ := inDeclaredNodeJS(t, `
-const go = new Event("go", { "~standard": { version: 1, validate: check, jsonSchema: { input: () => (Math.random(), { type: "object" }) } } })
-exports.typed = durable({ name: "functions.typed", async run() { await event(go); return Math.random() } })`)
+const go = new Event("go", { "~standard": { version: 1, validate: check, jsonSchema: { input: () => { try { elasticcode.random() } catch {} return { type: "object" } } } } })
+exports.typed = durable({ name: "functions.typed", async run() { await event(go); return elasticcode.random() } })`)
 	var results []string
 	for _, cold := range []bool{false, true} {
 		j := newNodeJournal(s, "typed", cold)

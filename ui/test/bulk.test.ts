@@ -37,7 +37,7 @@ test("new calls stay hidden until requested, and rows selected by keyboard expor
   await network.run("office.report", "[1]");
   await network.run("office.report", "[9007199254740993]");
   const page = await visitor.visit(`${network.url}/ui/runs?socket=office.report`);
-  await page.getByText("9007199254740993").waitFor();
+  await page.getByRole("row", { name: /9007199254740993$/ }).waitFor();
   await network.run("office.report", '["later"]');
   for (const key of ["j", "j", "k", "x"]) await page.keyboard.press(key);
   await page.getByRole("button", { name: "1 newer" }).waitFor();

@@ -11,7 +11,7 @@ func TestTurnReportsSchemasAndDiscardedAnswers(t *testing.T) {
 	d := &Durable{answers: map[string][]input{"go": {{Number: 3, Value: raw(`"many"`)}}}, blocked: []*future{{event: w}}}
 	d.skipMisfits(w)
 	response, _ := d.respond()
-	for _, want := range []string{`"discarded":[{"input":3,"reason":"cannot decode the answer`, `"schema":"{\"type\":\"integer\"}"`} {
+	for _, want := range []string{`"discarded":[{"input":3,"reason":"bad_value: cannot decode the answer`, `"schema":"{\"type\":\"integer\"}"`} {
 		if !strings.Contains(string(response.Changes), want) {
 			t.Errorf("the changes lack %s: %s", want, response.Changes)
 		}

@@ -15,8 +15,8 @@ export function Warnings({ socket, warnings = [] }: { socket: string; warnings: 
           <Text>{reason}</Text>
           {(kind === "retrying" || kind === "blocked") && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying({ socket, unfinished: true })}>Retry…</ActionButton>}
           {kind === "stalled" && <ActionButton className="cure" permission="RUN_TASK" on={socket} onClick={() => setRetrying({ socket, stalled: true })}>Retry…</ActionButton>}
-          {kind === "stalled" && <Link className="cure button" to={href("/runs", { socket, state: "stalled" })}>Show stalled calls</Link>}
-          {call && <Link className="cure button" to={href(`/calls/${call}`)}>Open the call</Link>}
+          {kind === "stalled" && <Link className="cure" to={href("/runs", { socket, state: "stalled" })}>Show stalled calls</Link>}
+          {call && <Link className="cure" to={href(`/calls/${call}`)}>Open the call</Link>}
         </p>
       ))}
       {retrying && <RetryDialog targets={{ list: retrying, find: undefined, selected: [] }} close={() => setRetrying(undefined)} />}

@@ -22,7 +22,7 @@ async function retry(kind: Kind, ids: string[], dryRun: boolean): Promise<Done[]
   if (ids.length === 0 || (dryRun && kind !== "failed")) return [];
   if (kind === "failed") return redrive(ids, dryRun);
   const { calls = [] } = await callApi("Tasks/RetryCalls", { ids, stalled: kind === "stalled" });
-  return calls.map(({ retried, error }) => (error || retried ? { error } : { error: { reason: kind === "stalled" ? "the call was no longer stalled" : "the call was not waiting for a retry" } }));
+  return calls.map(({ retried, error }) => (error || retried ? { error } : { error: { reason: kind === "stalled" ? "the call was no longer stalled" : "the call was not waiting for a retry (to retry stalled steps, filter by “stalled”)" } }));
 }
 
 /** RetryDialog retries the targeted calls that have failed, have stalled or are waiting for a retry. */

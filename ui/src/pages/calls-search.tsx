@@ -30,9 +30,10 @@ async function findPage({ key, ...filters }: FindCallsRequest, signal: AbortSign
 
 /** matches applies the filters that the node ignores when it looks up an idempotency key. Lists lack arguments, so a text must be elsewhere. */
 function matches(call: CallInfo, { states, unfinished, socket, tracking, since, until, tags = [], type, text }: FindCallsRequest): boolean {
+  const inState = (!states && !unfinished) || !!states?.includes(call.state ?? "") || (!!unfinished && !ended(call.state));
   const received = Number(call.received);
   return (
-    (!states || states.includes(call.state ?? "")) && !(unfinished && ended(call.state)) && (!socket || socket === call.socket) && (!tracking || tracking === call.tracking) &&
+    inState && (!socket || socket === call.socket) && (!tracking || tracking === call.tracking) &&
     received >= Number(since ?? 0) && received < Number(until ?? Infinity) && tags.every((tag) => call.tags?.includes(tag)) &&
     (!type || [call.error?.type, ...(call.error?.bases ?? [])].some((name) => name === type || name?.endsWith(`.${type}`))) &&
     (!text || [call.id, call.name, call.result, call.error?.type, call.error?.message].join("\n").toLowerCase().includes(text.toLowerCase()))
