@@ -49,7 +49,7 @@ test("new calls stay hidden until requested, and rows selected by keyboard expor
   assert.match(readFileSync(await file.path(), "utf8"), /^\{.*"result":9007199254740993\}\n$/);
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "1 newer" }).click();
-  await page.getByText('"later"').waitFor();
+  await page.getByRole("row", { name: /"later"$/ }).waitFor();
   await visitor.done(page);
 });
 
