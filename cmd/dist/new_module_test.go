@@ -76,6 +76,7 @@ func TestNewModuleNeedsNoOtherProgram(t *testing.T) {
 	}
 	check(t, os.CopyFS(dir+"/dist", served))
 	run("../..", nil, "git", "clone", "-q", "--bare", "--shared", ".", dir+"/git")
+	run("../..", nil, "git", "clone", "-q", "--bare", "--shared", "--no-tags", ".", dir+"/untagged")
 	for _, folder := range moduleFolders {
 		run(dir+"/git", nil, "git", "tag", "-f", path.Join(folder, strings.TrimSpace(string(files[rootModule+"/@v/list"]))), run("../..", nil, "git", "rev-parse", "HEAD"))
 	}
@@ -85,17 +86,24 @@ func TestNewModuleNeedsNoOtherProgram(t *testing.T) {
 	common := []string{"GOMODCACHE=" + dir + "/modules", "GOFLAGS=" + run(".", nil, "go", "env", "GOFLAGS") + " -modcacherw", "GOSUMDB=off",
 		"FLOW_BIN=" + dir + "/missing", "XDG_RUNTIME_DIR=" + dir}
 	var sums []string
-	for _, from := range [][]string{
+	for i, from := range [][]string{
 		{"GOPROXY=file://" + dir + "/dist," + dependencies},
 		{"GOPROXY=" + dependencies, "GOPRIVATE=" + rootModule, "GIT_ALLOW_PROTOCOL=file",
 			"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + dir + "/git.insteadOf", "GIT_CONFIG_VALUE_0=https://" + rootModule},
+		{"GOPROXY=" + dependencies, "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_GLOBAL=" + dir + "/gitconfig",
+			"URL=file://" + dir + "/untagged", "COMMIT=" + run("../..", nil, "git", "rev-parse", "HEAD")},
 	} {
 		check(t, os.RemoveAll(dir+"/modules/github.com/elasticcode"))
 		check(t, os.RemoveAll(dir+"/modules/cache/download/github.com/elasticcode"))
+		check(t, os.RemoveAll(dir+"/modules/cache/vcs"))
 		project, variables := t.TempDir(), append(from, common...)
 		check(t, os.CopyFS(project, fstest.MapFS{"main.go": {Data: []byte(newProgram)}, "main_test.go": {Data: []byte(newTest)}}))
 		run(project, variables, "go", "mod", "init", "example.com/shop")
-		run(project, variables, "go", "get", rootModule+"/sdk/go/flownode")
+		get := "go get " + rootModule + "/sdk/go/flownode"
+		if i == 2 {
+			get = run("../..", nil, "sed", "-n", "/^ *flow=/,/ go get /p", "docs/guides/go-library.md")
+		}
+		run(project, variables, "sh", "-ec", get)
 		if out := run(project, variables, "go", "run", "."); !strings.HasSuffix(out, "result: 42 <nil> <nil>") {
 			t.Errorf("the program printed:\n%s", out)
 		}
