@@ -32,6 +32,7 @@ const FIELDS = {
   'argument name': (value) => echo.enqueue(0, sdk.named({ [value]: 0 })),
   'tag name': (value) => echo.options({ tags: { [value]: 0 } }).enqueue(0),
   'tag value': (value) => echo.options({ tags: { odd: value } }).enqueue(0),
+  'run tag': (value) => sdk.withRunTags({ odd: value }, () => echo.enqueue(0)),
   'error name': (value) => echo.options({ noRetry: [value] }).enqueue(0),
   'workflow input': (value) => flow.enqueue(flow.socket('echo.echo').step(), value),
 };
