@@ -61,6 +61,9 @@ class Project:
             (self.folder / ".flow-dev").touch()
         self.deploy("first")
 
+    def processor(self) -> str:
+        return self.language
+
     def deploy(self, release: str) -> None:
         (self.folder / "release.txt").write_text(release)
         self.node.spawn(None, f"--name={self.language}", *self.options, directory=self.folder)
@@ -227,7 +230,7 @@ class Run:
         expect(self.info(action).get("cause"), action["cause"])
 
     def do_waiting(self, action: Action) -> None:
-        request = {"processor": self.project.language, "name": action["for"]}
+        request = {"processor": self.project.processor(), "name": action["for"]}
         until(lambda: int(_client.current().ask("Limits/List", request)["limits"][0]["usage"].get("waiting", 0)) == action["waiting"])
 
     def do_lasted(self, action: Action) -> None:

@@ -135,6 +135,9 @@ class Flowtest(Program):
     def flags(self) -> list[str]:
         return ["-flowtest"]
 
+    def processor(self) -> str:
+        return "test"
+
     def kill(self) -> None:
         """Does nothing, because flowtest replays every turn."""
 
