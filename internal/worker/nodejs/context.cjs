@@ -77,6 +77,13 @@ function thisCall(runner) {
     get tags() {
       return (own() ?? execution ?? call).tags.all();
     },
+    // A program of 0.5.0 may keep its own properties with these names.
+    set snoozes(value) {
+      Object.defineProperty(this, 'snoozes', { value, writable: true });
+    },
+    set tags(value) {
+      Object.defineProperty(this, 'tags', { value, writable: true });
+    },
     setTags: (/** @type {unknown} */ tags) => {
       const running = own();
       if (running?.ended) throw new Error('the call has already ended');

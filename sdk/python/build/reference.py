@@ -146,6 +146,7 @@ def attributes(node: ast.ClassDef, methods: list[ast.FunctionDef | ast.AsyncFunc
 
 def class_blocks(node: ast.ClassDef, lines: list[str]) -> Iterator[str]:
     methods = [each for each in node.body if isinstance(each, Function) and not decorated(each, "overload") and f"{node.name}.{each.name}" not in INTERNAL]
+    methods = [method for method in methods if f"{method.name}.setter" not in map(ast.unparse, method.decorator_list)]
     constructor = next((method for method in methods if method.name == "__init__"), None)
     if constructor:
         yield code(signature(node.name, constructor))

@@ -239,7 +239,7 @@ class Call:
         self.step: str = _step_name(self._known)  # in a durable function's step, the step's name; otherwise `""`
 
     def __getstate__(self) -> dict[str, Any]:
-        return {**vars(self), "_tags": tags} if (tags := self.tags) else vars(self)
+        return {**vars(self), "_tags": tags} if (tags := self._all_tags()) else vars(self)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         vars(self).update(state)
@@ -289,6 +289,14 @@ class Call:
 
         Cached and `@batched` functions see no tags. A tag proves no identity, because any sender can choose it.
         """
+        tags: Mapping[str, str] = vars(self)["tags"] if "tags" in vars(self) else self._all_tags()
+        return tags
+
+    @tags.setter
+    def tags(self, value: Any) -> None:
+        vars(self)["tags"] = value  # a program of 0.5.0 may keep its own attribute with this name
+
+    def _all_tags(self) -> dict[str, str]:
         tags = self._tags_in_use(self._of_constructor)
         return {**tags.sent, **tags.own}
 
@@ -320,7 +328,12 @@ class Call:
     @property
     def snoozes(self) -> int:
         """The number of earlier attempts that raised `Snooze`."""
-        return self._count("snoozes")
+        count: int = vars(self).get("snoozes", self._count("snoozes"))
+        return count
+
+    @snoozes.setter
+    def snoozes(self, value: Any) -> None:
+        vars(self)["snoozes"] = value  # as for tags
 
     @property
     def crashes(self) -> int:

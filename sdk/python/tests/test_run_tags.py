@@ -44,6 +44,15 @@ class Local(unittest.TestCase):
                 self.assertEqual(parent.options(tags={"a": "own"})(), [{**run, "a": "own"}, run, run])
             self.assertEqual(f(), {})
 
+    def test_a_program_keeps_its_own_attributes(self):
+        def annotate():
+            call = this_call()
+            call.tags, call.snoozes = ["mine"], 7
+            return [call.tags, call.snoozes, f()]
+
+        with local(f=read, parent=annotate), run_tags(tenant="a"):
+            self.assertEqual(parent(), [["mine"], 7, {"tenant": "a"}])
+
     def test_a_call_does_not_get_the_block_of_the_test_that_waits(self):
         with local(f=read, parent=lambda: f()):
             call = parent.options(delay=1).submit()
