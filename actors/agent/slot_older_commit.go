@@ -49,6 +49,9 @@ func (r *loader) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 	r.pool.Do(func() {
 		m := &olderReady{lease: l, code: code}
 		code.environment, m.err = r.code.Prepare(withProcessor(session, code.key.processor), p, func(string) {})
+		if save := code.environment.Save; save != nil {
+			code.key.commit += save.StandIn // each later save needs new workers
+		}
 		code.environment.Processor, code.environment.Resources = code.key.processor, resourceRequest(code.key, p)
 		code.environment.Code = code.key.code()
 		r.system.Tell(self, m)

@@ -43,6 +43,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	apps.DurableLoads,
 	apps.ActorCosts,
 	apps.GoFunctions,
+	apps.Saves,
 	apps.WaitingCalls,
 	apps.OtherModule,
 	apps.ExpressionLoads,

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/gitrepo"
 	"github.com/elasticcode/flow/internal/code/gosdk"
+	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/internal/code/nodejs"
 	tables "github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/internal/code/python"
@@ -26,19 +27,9 @@ type LocalCode struct {
 // installs nothing: the code uses the packages of its interpreter. files are relative to dir, with
 // forward slashes. Functions is set only for Node.js and bash.
 func Local(ctx context.Context, dir string, files []string, p *messages.Processor) (*LocalCode, error) {
-	tree, err := gitrepo.Outline(dir, files)
+	m, err := FindLocal(dir, files, p)
 	if err != nil {
 		return nil, err
-	}
-	m, err := findModule(tree, p)
-	if err != nil {
-		return nil, err
-	}
-	read := func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, filepath.FromSlash(file))) }
-	if m.Table == nil {
-		if m.Table, err = tables.Of(read, m.File, m.Language); err != nil {
-			return nil, err
-		}
 	}
 	m.Pure = map[string]bool{}
 	e := messages.Environment{Language: m.Language, Dir: dir, Module: m.Name, Overrides: p.GetOverrides(), Env: p.GetEnv()}
@@ -50,7 +41,7 @@ func Local(ctx context.Context, dir string, files []string, p *messages.Processo
 	}
 	var text []byte
 	if m.Programs == nil {
-		if text, err = read(m.File); err != nil {
+		if text, err = os.ReadFile(filepath.Join(dir, filepath.FromSlash(m.File))); err != nil {
 			return nil, messages.Errorf(messages.Invalid, "read module", m.Name, "%v", err)
 		}
 	}
@@ -67,4 +58,17 @@ func Local(ctx context.Context, dir string, files []string, p *messages.Processo
 		e.Interpreter, err = python.LocalInterpreter(p)
 	}
 	return &LocalCode{e, m.Pure}, err
+}
+
+// FindLocal returns a processor's module and table. Its arguments are those of Local.
+func FindLocal(dir string, files []string, p *messages.Processor) (module.Module, error) {
+	tree, err := gitrepo.Outline(dir, files)
+	if err != nil {
+		return module.Module{}, err
+	}
+	m, err := findModule(tree, p)
+	if err == nil && m.Table == nil {
+		m.Table, err = tables.Of(readerOf(dir), m.File, m.Language)
+	}
+	return m, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/code/golang"
 	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/internal/code/python"
+	"github.com/elasticcode/flow/internal/code/saves"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
 )
@@ -92,7 +93,7 @@ func New(config Config) (*Source, error) {
 
 // Retire removes unused checkouts and environments, as described at [diskcache.Cache.Retire].
 func (s *Source) Retire(ctx context.Context, inUse []messages.Environment) error {
-	return s.host.Retire(ctx, inUse)
+	return s.host.Retire(ctx, withoutWorkingFiles(inUse))
 }
 
 // Inspect gives the commit that a processor names and the public functions of
@@ -127,7 +128,11 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if p.GetApp() != "" { // its workers report the functions
 		return messages.PinnedCommitIn(image, commit, p.GetOverrides()), nil, s.checkAppOverrides(ctx, p, found)
 	}
-	code, err := s.languageOf(ctx, reader(p), found)
+	parser := reader(p)
+	if save := s.saveOf(p, commit); save != nil && save.IsLive() { // the node's interpreter may be too old for the syntax
+		parser = &messages.Processor{Python: save.Interpreter}
+	}
+	code, err := s.languageOf(ctx, parser, found)
 	if err != nil {
 		return "", nil, err
 	}
@@ -142,18 +147,19 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 }
 
 func (s *Source) cachedModule(m *gitrepo.Mirror, commit string, p *messages.Processor) (moduleText, error) {
-	return s.modules.Get(diskcache.Key(m.Key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp()), func() (moduleText, int, error) {
-		read, err := readModule(m, commit, p)
+	save := s.saveOf(p, commit)
+	return s.modules.Get(diskcache.Key(m.Key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp(), save != nil), func() (moduleText, int, error) {
+		read, err := readModule(m, commit, p, save)
 		return read, len(read.text) + 100*len(read.Programs), err
 	})
 }
 
-func readModule(m *gitrepo.Mirror, commit string, p *messages.Processor) (read moduleText, err error) {
+func readModule(m *gitrepo.Mirror, commit string, p *messages.Processor, save *saves.Save) (read moduleText, err error) {
 	tree, err := m.Tree(commit)
 	if err != nil {
 		return read, err
 	}
-	if read.Module, err = findCode(tree, p); err != nil || read.Programs != nil {
+	if read.Module, err = finderOf(save)(tree, p); err != nil || read.Programs != nil || save != nil && save.App != "" {
 		return read, err
 	}
 	read.text, err = gitrepo.ReadFile(tree, read.File)
@@ -169,18 +175,23 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 	if name, ok := messages.BuiltinOf(p.GetGitrepo()); ok {
 		return s.prepareBuiltin(ctx, p, name)
 	}
-	c, err := s.mirrors.ForSubmodules(ctx, p).Checkout(ctx, p, findCode, progress)
+	if save := s.saveOf(p, messages.RepositoryCommit(p.GetResolvedCommit())); save != nil && save.App != messages.AppGo {
+		return (&savedCode{source: s, processor: p, save: save}).prepare(ctx, progress)
+	}
+	return s.prepareCommit(ctx, p, progress)
+}
+
+// checkOut checks out a processor's commit, and returns the part of its environment that needs no build.
+func (s *Source) checkOut(ctx context.Context, p *messages.Processor, find gitrepo.ModuleFinder, progress func(string)) (build.Checkout, messages.Environment, error) {
+	c, err := s.mirrors.ForSubmodules(ctx, p).Checkout(ctx, p, find, progress)
 	if err != nil {
-		return messages.Environment{}, err
+		return c, messages.Environment{}, err
 	}
 	if err := checkBuild(p, c.Module); err != nil {
-		return messages.Environment{}, err
-	}
-	if s, err = s.withSecrets(ctx, p); err != nil {
-		return messages.Environment{}, err
+		return c, messages.Environment{}, err
 	}
 	e := messages.Environment{Language: c.Module.Language, Dir: c.Dir, Commit: c.Commit, Module: c.Module.Name, Notes: c.Notes}
-	e.Debug, c.WorkingDir = s.debugSession(p, c.Commit), s.workingDirectory(p)
+	e.Debug = s.debugSession(p, c.Commit)
 	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
 	e.EarlySecrets = p.GetCommitLevel() >= messages.LevelEarlySecrets
 	if table := c.Module.Table; table != nil {
@@ -191,12 +202,22 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 		e.Module, e.App, e.AppOptions, e.AppPrefix = p.Module, p.App, p.AppOptions, p.AppPrefix
 	}
 	if p.GetManageSockets() {
-		if e.Manifest, err = s.moduleManifest(ctx, p, c); err != nil {
-			return messages.Environment{}, err
-		}
+		e.Manifest, err = s.moduleManifest(ctx, p, c)
+	}
+	return c, e, err
+}
+
+// prepareCommit builds the environment of a processor's commit.
+func (s *Source) prepareCommit(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {
+	c, e, err := s.checkOut(ctx, p, findCode, progress)
+	if err != nil {
+		return messages.Environment{}, err
+	}
+	if s, err = s.withSecrets(ctx, p); err != nil {
+		return messages.Environment{}, err
 	}
 	if e.Language == messages.Go {
-		err := golang.Prepare(ctx, &s.host, c, p.GetBuild(), progress, &e)
+		err := s.prepareGo(ctx, p, c, progress, &e)
 		return e, err
 	}
 	if image := messages.PinnedImage(p.GetResolvedCommit()); image != "" {

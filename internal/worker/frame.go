@@ -102,7 +102,8 @@ type hello struct {
 
 	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory
 
-	Debug *debugHello `json:"debug,omitempty"`
+	Debug   *debugHello   `json:"debug,omitempty"`
+	InPlace *inPlaceHello `json:"in_place,omitempty"`
 
 	External bool `json:"external,omitempty"` // the node is an external node
 

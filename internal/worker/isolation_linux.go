@@ -293,6 +293,9 @@ func (l *Launcher) separate(p *Process, env messages.Environment) error {
 // reads returns the node's directories that a worker needs to read.
 func (l *Launcher) reads(env messages.Environment, hide string) []string {
 	dirs := append([]string{l.runner, env.Dir}, env.Paths...)
+	if runsInPlace(env) {
+		dirs = append(dirs, env.Save.Checkout)
+	}
 	if env.Packages != "" {
 		dirs = append(dirs, env.Packages)
 	}

@@ -71,6 +71,7 @@ type Launcher struct {
 	running  map[*Process]struct{}
 
 	templates templates
+	builds    builds
 
 	poolsMu sync.Mutex        // guards the remaining fields; mu is held while a process starts, which Join must not wait for
 	loops   map[string]*loops // by the code that they run
@@ -239,6 +240,12 @@ func marksOf(entries []fs.DirEntry) (marks []mark) {
 // for long; it is given some events at once, in order, in a slice that is not its
 // to keep, and Exited exactly when Start gave no error.
 func (l *Launcher) Start(ctx context.Context, env messages.Environment, events func(...Event)) (p *Process, err error) {
+	if env.Save != nil {
+		if env, err = l.currentCode(ctx, env); err != nil {
+			return nil, err
+		}
+		events = reportLoadFailure(env.Save, events)
+	}
 	debug := joinDebugSession(ctx, env)
 	if debug != nil {
 		defer func() { debug.follow(p) }()
@@ -270,6 +277,7 @@ func (l *Launcher) AnnounceShutdown(deadline time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.shutdown = deadline
+	l.builds.cancel()
 	for p := range l.running {
 		p.announceShutdown(deadline)
 	}
@@ -284,6 +292,7 @@ func (l *Launcher) forget(p *Process) {
 
 // Close stops all workers and returns when no process of theirs is left.
 func (l *Launcher) Close() error {
+	l.builds.cancel()
 	l.poolsMu.Lock()
 	l.noJoins = true
 	l.poolsMu.Unlock()

@@ -381,7 +381,7 @@ func (p *Process) greets(env messages.Environment) hello {
 	}
 	if p.debug != nil {
 		h.Debug = &p.debug.hello
-	} else if _, err := os.Stat(filepath.Join(env.Dir, devMarker)); err == nil {
+	} else if _, err := os.Stat(filepath.Join(env.Dir, devMarker)); err == nil || runsInPlace(env) {
 		h.Checked = true
 	}
 	if relay := p.launcher.config.Relay; relay != "" && slices.Contains(env.AppOptions, TestOption) {
@@ -395,6 +395,12 @@ func (p *Process) greets(env messages.Environment) hello {
 	}
 	if h = h.withCode(env); p.isTemplate() {
 		h.Template, h.Variables[markVariable] = true, p.mark.String()
+	}
+	if runsInPlace(env) {
+		h.InPlace = &inPlaceHello{Root: env.Save.Root, Sources: env.Save.Sources, Bytecode: env.Save.Bytecode, Private: []string{env.Save.Checkout, p.launcher.config.Dir}}
+		if p.debug == nil || p.debug.hello.Dir == "" { // a relative write must not reach the developer's files
+			h.Root = filepath.Join(env.Save.Checkout, env.Root)
+		}
 	}
 	return h
 }

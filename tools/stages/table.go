@@ -83,7 +83,7 @@ var stages = []stage{
 		script: `PATH+=:$ROOT/bin/env/programs/bin; cd sdk/conformance/libraries; PYTHONPATH=$ROOT/sdk/python/tests "$ROOT/bin/env/libraries/bin/python3" -m unittest -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
 		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
-	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm"}, programs: []string{"node"},
+	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm", "release-env"}, programs: []string{"node"},
 		each: `cd sdk/python/tests; ls dev_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_PAUSE=120; ` + unittest(fullPython)},
 	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
 		each: `cd sdk/python/tests; ls data_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_VALUES=2000; ` + unittest(fullPython)},

@@ -91,3 +91,16 @@ func importedAs(file string, files []string) string {
 func IsSource(file string) bool {
 	return slices.ContainsFunc(messages.Languages, func(l messages.Language) bool { return slices.Contains(l.Endings, filepath.Ext(file)) })
 }
+
+// NamesNodeFiles reports whether the value of --app ends with an extension of Node.js.
+func NamesNodeFiles(target string) bool {
+	return slices.ContainsFunc(messages.Languages, func(l messages.Language) bool {
+		return l.Name == messages.NodeJS && slices.Contains(l.Endings, filepath.Ext(target))
+	})
+}
+
+// NamesGoPackage reports whether the value of --app is a relative folder, as the go command writes it.
+func NamesGoPackage(target string) bool {
+	first, _, _ := strings.Cut(target, "/")
+	return (first == "." || first == "..") && !IsSource(target)
+}

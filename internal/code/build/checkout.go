@@ -21,8 +21,6 @@ type Checkout struct {
 	Mirror string // its directory; empty: there is no git program to read it with
 	Notes  []string
 	Level  uint32 // Processor.CommitLevel
-
-	WorkingDir string // the directory that flowcli dev has saved as this commit, if the code may use it
 }
 
 // Nearest returns the path and text of the nearest file with a name, in or above the module's folder.
@@ -61,4 +59,15 @@ func NearestWith(dir, file, name string) (folder string, found bool) {
 func Exists(files fs.FS, folder, name string) bool {
 	_, err := fs.Stat(files, path.Join(folder, name))
 	return err == nil
+}
+
+// Candidates returns the absolute paths at which Nearest searches for some names.
+func (c Checkout) Candidates(names ...string) (paths []string) {
+	for folder := c.Module.File; folder != "."; {
+		folder = path.Dir(folder)
+		for _, name := range names {
+			paths = append(paths, filepath.Join(c.Dir, folder, name))
+		}
+	}
+	return paths
 }

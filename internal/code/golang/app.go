@@ -57,8 +57,14 @@ func CheckApp(p *messages.Processor) error {
 	return nil
 }
 
+// WorkingFiles selects a developer's folder for a build. The zero value selects the checkout.
+type WorkingFiles struct {
+	Dir         string
+	NoWorkspace bool // a go.work above the folder does not use the module
+}
+
 // Prepare builds a Go app once for each commit, toolchain and SDK, and points e to the program.
-func Prepare(ctx context.Context, host *build.Host, c build.Checkout, command string, progress func(string), e *messages.Environment) error {
+func Prepare(ctx context.Context, host *build.Host, c build.Checkout, command string, working WorkingFiles, progress func(string), e *messages.Environment) error {
 	program, err := gosdk.FindGo("this node")
 	if err != nil {
 		return err
@@ -70,9 +76,9 @@ func Prepare(ctx context.Context, host *build.Host, c build.Checkout, command st
 		return build.Failure(c, fmt.Errorf("go version: %w: %s", timeout.Explain(ctx, err), version))
 	}
 	key := host.Secrets.Key("go", string(version), gosdk.Digest(), c.Key, c.Commit, c.Notes, c.Module.File, c.Module.Name, command, host.Separate != nil)
-	working := ""
-	if e.Debug != nil && e.Debug.Dir != "" {
-		working, key = e.Debug.Dir, diskcache.Key(key, "debug")
+	debug := e.Debug != nil && e.Debug.Dir != ""
+	if debug && working.Dir == "" { // a save that runs in place has only one program, because its commit may lack files
+		working.Dir, key = e.Debug.Dir, diskcache.Key(key, "debug")
 	}
 	sync := syncGoProgram
 	if command != "" {
@@ -80,7 +86,7 @@ func Prepare(ctx context.Context, host *build.Host, c build.Checkout, command st
 	}
 	dir, err := host.BuildOnce(ctx, c, "environments", key, sync, func(dir, home string, lock *os.File) error {
 		progress("building with " + strings.TrimPrefix(strings.TrimSpace(string(version)), "go version "))
-		b := goBuild{host: host, checkout: c, program: program, command: command, working: working, dir: dir, home: home, lock: lock, progress: progress}
+		b := goBuild{host: host, checkout: c, program: program, command: command, working: working, debug: debug, dir: dir, home: home, lock: lock, progress: progress}
 		return b.run(ctx)
 	})
 	if e.Interpreter, e.Packages = goProgram(dir), dir; command != "" {
@@ -114,7 +120,8 @@ type goBuild struct {
 	checkout  build.Checkout
 	program   string // the go command
 	command   string // the processor's build command
-	working   string // the developer's files, if the program is for a debugger
+	working   WorkingFiles
+	debug     bool // the program is for a debugger
 	dir, home string
 	lock      *os.File
 	progress  func(string)
@@ -125,7 +132,7 @@ type goBuild struct {
 }
 
 func (b *goBuild) run(ctx context.Context) (err error) {
-	files, sdk := cmp.Or(b.working, b.checkout.Dir), filepath.Join(b.dir, "sdk")
+	files, sdk := cmp.Or(b.working.Dir, b.checkout.Dir), filepath.Join(b.dir, "sdk")
 	own := []string{b.home, filepath.Dir(goProgram(b.dir))}
 	if b.command != "" { // it may generate files
 		files = filepath.Join(b.dir, "checkout")
@@ -135,6 +142,9 @@ func (b *goBuild) run(ctx context.Context) (err error) {
 		own = append(own, files)
 	}
 	b.workDir, b.variables = filepath.Join(files, filepath.FromSlash(path.Dir(b.checkout.Module.File))), []string{gosdk.LocalToolchain}
+	if b.working.NoWorkspace {
+		b.variables = append(b.variables, "GOWORK=off")
+	}
 	b.apart = b.host.Isolation(b.home, own, []string{b.checkout.Dir})
 	release, err := b.chooseCaches(ctx)
 	if err != nil {
@@ -153,7 +163,7 @@ func (b *goBuild) run(ctx context.Context) (err error) {
 	if b.apart != nil {
 		b.apart.ReadOnly = append(b.apart.ReadOnly, sdk)
 	}
-	return gosdk.Build{Package: b.checkout.Module.Name, Output: goProgram(b.dir), Scratch: sdk, Debug: b.working != "", Go: func(args ...string) (lines []string, err error) {
+	return gosdk.Build{Package: b.checkout.Module.Name, Output: goProgram(b.dir), Scratch: sdk, Debug: b.debug, Go: func(args ...string) (lines []string, err error) {
 		err = b.step(ctx, b.host.Secrets.Variables(), func(line string) {
 			if args[0] == "list" && len(lines) < build.MaxKeptLines && !strings.HasPrefix(line, "go: ") {
 				lines = append(lines, line)

@@ -67,6 +67,19 @@ func FindApp(files []string, patterns string) (module.Module, error) {
 	return module.Module{Name: name, File: modules[name], ByPath: true, Language: messages.NodeJS}, nil
 }
 
+// AppFiles returns the files below a folder that match an app's patterns. It returns nil if a pattern
+// has no match.
+func AppFiles(dir, patterns string) (files []string) {
+	for pattern := range strings.SplitSeq(patterns, ",") {
+		found, _ := doublestar.Glob(os.DirFS(dir), path.Clean("/" + strings.TrimSpace(pattern))[1:], doublestar.WithFilesOnly(), doublestar.WithNoFollow()) // as in appModules
+		if found = slices.DeleteFunc(found, NotAppFile.MatchString); len(found) == 0 {
+			return nil
+		}
+		files = append(files, found...)
+	}
+	return files
+}
+
 // readApp sets the files, functions and manifest of an app.
 func (l Language) readApp(ctx context.Context, p *messages.Processor, c build.Checkout, e *messages.Environment) (err error) {
 	e.Programs, err = appModules(p.GetModule(), func(pattern string) []string {

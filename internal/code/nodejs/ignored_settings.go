@@ -14,24 +14,31 @@ import (
 // IgnoredSettings returns a warning for each build setting of a Node.js project that does not apply.
 func (l Language) IgnoredSettings(p *messages.Processor, c build.Checkout) (notes []string) {
 	if !p.GetUseContainer() { // otherwise the image has the interpreter
-		file, text := c.Nearest(manifestFile)
-		var manifest struct{ Engines struct{ Node string } }
-		if json.Unmarshal([]byte(text), &manifest) == nil && !inNodeRange(l.Version, manifest.Engines.Node) {
-			notes = append(notes, build.VersionWarning("engines.node in "+file, "Node.js", manifest.Engines.Node, l.Version))
-		} else if p.GetPython() == "" {
-			notes = append(c.UnmetPin(".nvmrc", "Node.js", l.Version, 1), c.UnmetPin(".node-version", "Node.js", l.Version, 1)...)
-		}
+		notes = l.unmetVersions(p, c)
 	}
 	if file := decoratorMetadata(c); file != "" && isTypeScript(c.Module.File) {
 		notes = append(notes, "emitDecoratorMetadata in "+file+" has no effect on imported TypeScript files, so dependency injection finds no types; "+
-			"compile them with --build 'tsc', and import the output")
+			"compile them with --build 'tsc', or with the compiler's watcher during development, and import the output")
 	}
 	return notes
 }
 
+// unmetVersions returns a warning for each file that asks for another version of Node.js.
+func (l Language) unmetVersions(p *messages.Processor, c build.Checkout) []string {
+	file, text := c.Nearest(manifestFile)
+	var manifest struct{ Engines struct{ Node string } }
+	if json.Unmarshal([]byte(text), &manifest) == nil && !inNodeRange(l.Version, manifest.Engines.Node) {
+		return []string{build.VersionWarning("engines.node in "+file, "Node.js", manifest.Engines.Node, l.Version)}
+	}
+	if p.GetPython() != "" {
+		return nil
+	}
+	return append(c.UnmetPin(".nvmrc", "Node.js", l.Version, 1), c.UnmetPin(".node-version", "Node.js", l.Version, 1)...)
+}
+
 var nodeComparator = regexp.MustCompile(`(-\s|[<>]=?|[=^~])?\s*v?(\d+(?:\.\d+)*)\S*`)
 
-// inNodeRange reports whether a version of Node.js is in one of npm's ranges.
+// inNodeRange reports whether a version is in one of npm's ranges.
 func inNodeRange(version, ranges string) bool {
 	return slices.ContainsFunc(strings.Split(ranges, "||"), func(one string) bool {
 		return !slices.ContainsFunc(nodeComparator.FindAllStringSubmatch(one, -1), func(comparator []string) bool {
@@ -39,7 +46,8 @@ func inNodeRange(version, ranges string) bool {
 			prefix := func(n int) string { return strings.Join(numbers[:min(n, len(numbers))], ".") + ".*" }
 			switch {
 			case operator == "^":
-				operator = "==" + prefix(1) + ",>="
+				zeros := slices.IndexFunc(append(slices.Clone(numbers), ""), func(n string) bool { return n != "0" })
+				operator = "==" + prefix(zeros+1) + ",>="
 			case operator == "~":
 				operator = "==" + prefix(2) + ",>="
 			case operator == "-":

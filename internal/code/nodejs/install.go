@@ -28,7 +28,6 @@ type nodeInstall struct {
 	progress func(string)
 	record   string // the commit's package record
 	separate bool   // the environment is only for that record
-	working  string // the folder whose packages come from the working directory of flowcli dev; see workingPackages
 }
 
 // installNodeProject installs what a module needs, runs the build command, and points e to the result.
@@ -40,13 +39,6 @@ func installNodeProject(ctx context.Context, host *build.Host, node build.Interp
 	n := nodeInstall{host: host, node: node, checkout: c, project: project, build: command, progress: progress}
 	if project != nil && n.committed() {
 		n.project = nil
-	}
-	if n.working = workingPackages(c, project); n.working != "" {
-		dir, err := n.inCopy(ctx)
-		if err == nil {
-			e.Dir, e.Packages = filepath.Join(dir, "checkout"), dir
-		}
-		return err
 	}
 	switch {
 	case n.project == nil && command == "":
@@ -163,9 +155,6 @@ func (n nodeInstall) root() string {
 func (n nodeInstall) copyKey() string {
 	c := n.checkout
 	key := n.host.Secrets.Key("nodejs project", n.node.Major, n.node.Platform, c.Key, c.Commit, c.Notes, n.root(), n.project != nil, n.build)
-	if n.working != "" {
-		return diskcache.Key(key, c.WorkingDir)
-	}
 	if n.separate {
 		return diskcache.Key(key, n.record)
 	}
@@ -192,11 +181,8 @@ func (n nodeInstall) inCopy(ctx context.Context) (string, error) {
 }
 
 func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
-	if n.project == nil || n.working != "" {
-		if err := n.copyCheckout(ctx, b); err != nil || n.working == "" {
-			return err
-		}
-		return n.linkWorkingPackages(b)
+	if n.project == nil {
+		return n.copyCheckout(ctx, b)
 	}
 	if n.project.staleLock != nil {
 		return n.project.staleLock

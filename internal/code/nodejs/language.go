@@ -160,6 +160,36 @@ func (l Language) runParser(ctx context.Context, text []byte, arguments []string
 
 // Prepare installs a checkout's packages, runs its build command, and records in e how to run it.
 func (l Language) Prepare(ctx context.Context, p *messages.Processor, c build.Checkout, progress func(string), e *messages.Environment) error {
+	if err := l.describe(ctx, p, c, e); err != nil {
+		return err
+	}
+	e.Notes = append(e.Notes, l.IgnoredSettings(p, c)...)
+	if err := installNodeProject(ctx, l.Host, l.Interpreter, c, p.GetBuild(), progress, e); err != nil || !isTypeScript(c.Module.File) {
+		return err
+	}
+	return l.provideTsx(ctx, c, progress, e)
+}
+
+// PrepareInPlace records in e how to run the developer's files in e.Dir. c is their commit, and kept
+// is a folder with a copy of an app's files.
+func (l Language) PrepareInPlace(ctx context.Context, p *messages.Processor, c build.Checkout, kept string, progress func(string), e *messages.Environment) error {
+	e.Notes = append(e.Notes, l.IgnoredSettings(p, c)...)
+	parsed := c
+	if p.GetApp() != "" {
+		parsed.Dir = kept
+	}
+	if err := l.describe(ctx, p, parsed, e); err != nil || !isTypeScript(c.Module.File) {
+		return err
+	}
+	if own, found := build.NearestWith("/", filepath.Join(e.Dir, c.Module.File)[1:], "node_modules/tsx/package.json"); found {
+		e.Paths = []string{filepath.Join("/", own), e.Dir}
+		return nil
+	}
+	return l.provideTsx(ctx, c, progress, e)
+}
+
+// describe records a module's functions and files in e.
+func (l Language) describe(ctx context.Context, p *messages.Processor, c build.Checkout, e *messages.Environment) error {
 	file := filepath.Join(c.Dir, filepath.FromSlash(c.Module.File))
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -176,10 +206,6 @@ func (l Language) Prepare(ctx context.Context, p *messages.Processor, c build.Ch
 		return err
 	}
 	e.Functions, e.AppPrefix = slices.DeleteFunc(e.Functions, (*messages.Function).IsPlaceholder), p.GetAppPrefix()
-	e.Notes = append(e.Notes, l.IgnoredSettings(p, c)...)
 	e.Interpreter, e.ModulePath, e.Overrides = l.Path, c.Module.File, p.GetOverrides()
-	if err := installNodeProject(ctx, l.Host, l.Interpreter, c, p.GetBuild(), progress, e); err != nil || !isTypeScript(c.Module.File) {
-		return err
-	}
-	return l.provideTsx(ctx, c, progress, e)
+	return nil
 }

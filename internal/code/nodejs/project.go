@@ -30,6 +30,7 @@ type manifest struct {
 	text   []byte
 
 	Name                 string
+	Version              string
 	PackageManager       string
 	Dependencies         map[string]string
 	OptionalDependencies map[string]string

@@ -73,3 +73,10 @@ func (l Language) Prepare(ctx context.Context, p *messages.Processor, c build.Ch
 	e.Interpreter, e.Paths, e.ModulePath, e.Overrides = made.interpreter(), made.paths(c), c.Module.FileToLoad(), p.GetOverrides()
 	return nil
 }
+
+// PrepareInPlace records in e how to run the developer's files in e.Dir. c is their commit.
+func (l Language) PrepareInPlace(ctx context.Context, p *messages.Processor, c build.Checkout, e *messages.Environment) {
+	e.Notes = append(e.Notes, l.ignoredTasks(ctx, p, c)...)
+	c.Dir = e.Dir
+	e.Interpreter, e.Paths, e.ModulePath = l.Path, SearchPath(c), c.Module.FileToLoad()
+}

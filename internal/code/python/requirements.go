@@ -15,7 +15,8 @@ import (
 
 // requirements are the packages to install, with nested files included.
 type requirements struct {
-	text        string // empty if there are none
+	files       []string // the paths that were read
+	text        string   // empty if there are none
 	constraints string
 	folder      string // the base of relative paths; empty for the checkout's root
 }
@@ -93,6 +94,7 @@ type requirementsReader struct {
 var nested = regexp.MustCompile(`^(-r|--requirement|-c|--constraint)(?:\s*=?\s*)([^\s=].*)$`)
 
 func (r *requirementsReader) file(name string, constraint bool) error {
+	r.into.files = append(r.into.files, name)
 	fail := func(err error) error {
 		return messages.Errorf(messages.NotFound, "read requirements", name, "%v", err).WithHint("pass the path of a file in the repository, or the requirements themselves")
 	}

@@ -51,13 +51,15 @@ function configureTsx(file, checkout) {
  * @param {string[]} files the module, and the others of an app
  * @param {string[]} paths for tsx, a folder from which it can be imported, and the checkout
  * @param {Map<string, string>} tails code to append, by file
+ * @param {import('./in_place.cjs').InPlace} [inPlace]
  */
-async function prepare([file, ...others], [tools, checkout], tails) {
+async function prepare([file, ...others], [tools, checkout], tails, inPlace) {
   if (tools) configureTsx(file, checkout); // before the thread starts, which copies the environment
   provideToRequire();
-  const data = { tails: new Map([...tails].map(([path, tail]) => [pathToFileURL(path).href, tail])), provided: pathToFileURL(join(PACKAGE, 'index.mjs')).href };
+  if (inPlace) require('./in_place.cjs').keepRequired(inPlace);
+  const data = { inPlace, tails: new Map([...tails].map(([path, tail]) => [pathToFileURL(path).href, tail])), provided: pathToFileURL(join(PACKAGE, 'index.mjs')).href };
   if (tails.size && !Loader.register) throw new Error(`Node.js ${process.version} does not support function overrides; use 18.19, 20.6 or later`);
-  if (tails.size || tools || importsPackage([file, ...others])) Loader.register?.(pathToFileURL(join(__dirname, 'hooks.cjs')).href, { data });
+  if (tails.size || tools || inPlace || importsPackage([file, ...others])) Loader.register?.(pathToFileURL(join(__dirname, 'hooks.cjs')).href, { data });
   if (tools) await import(pathToFileURL(Loader.createRequire(join(tools, 'runner.cjs')).resolve('tsx')).href);
   for (const [path, tail] of tails) appendToCommonJS(path, tail, Boolean(tools));
 }

@@ -41,15 +41,15 @@ class Module {
     this.declared = new Map();
   }
 
-  /** Installs the loader's hooks. It must run before process.env is replaced. @param {string} file @param {string[]} paths @param {Override[]} overrides */
-  prepare(file, paths, overrides) {
+  /** Installs the loader's hooks. It must run before process.env is replaced. @param {string} file @param {string[]} paths @param {Override[]} overrides @param {import('./in_place.cjs').InPlace} [inPlace] */
+  prepare(file, paths, overrides, inPlace) {
     /** @type {Map<string, string>} */
     const tails = new Map();
     for (const override of overrides) {
       const own = this.files[override.function.replace(/\.[^.]*$/, '')] ?? file; // in an app, a name starts with its module
       tails.set(own, (tails.get(own) ?? '') + this.tail(override));
     }
-    return prepare([file, ...Object.values(this.files)], file.endsWith('ts') ? paths : [], tails);
+    return prepare([file, ...Object.values(this.files)], file.endsWith('ts') ? paths : [], tails, inPlace);
   }
 
   /** @param {string} file @param {string} [prefix] of the processor's sockets */

@@ -28,7 +28,7 @@ const { senderOf, warnOfLostTags } = require('./tags.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, describe?: boolean, app_prefix?: string, blobs?: string, dir?: string, root?: string, log_marks?: boolean, checked?: boolean, together?: boolean, debug?: {port?: number}, relay?: string, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, describe?: boolean, app_prefix?: string, blobs?: string, dir?: string, root?: string, log_marks?: boolean, checked?: boolean, together?: boolean, debug?: {port?: number}, in_place?: import('./in_place.cjs').InPlace, relay?: string, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /**
@@ -195,7 +195,7 @@ async function main() {
       require('node:inspector').open(hello.debug.port, '127.0.0.1');
     }
     const module = new Module(hello.module, hello.functions ?? {}, hello.programs ?? {});
-    await module.prepare(hello.file, hello.paths, hello.overrides ?? []);
+    await module.prepare(hello.file, hello.paths, hello.overrides ?? [], hello.in_place);
     const runner = new Runner(hello, module);
     await runner.load();
     runner.scheduler.start();

@@ -23,8 +23,7 @@ var buildInputs = []string{"*.go", "go.*", "*.[jt]sx", "*.toml", "setup.cfg", "r
 // isCode reports whether a file causes a reload under --debug. Functions then run in the working
 // directory, so a reload for any file would interrupt and repeat each call that writes one.
 func isCode(name string) bool {
-	matches := func(pattern string) bool { ok, _ := filepath.Match(pattern, name); return ok } // the patterns are valid
-	return worktree.IsSource(name) || slices.ContainsFunc(buildInputs, matches)
+	return worktree.IsSource(name) || matches(buildInputs, name)
 }
 
 // spawnDebugged runs spawn. It stops the old process first, which frees the debugger's port and queues a
@@ -51,7 +50,7 @@ func (d *development) spawnDebugged(ctx context.Context, deployment Deployment) 
 	if err == nil && !d.debugger.joined.Load() {
 		d.dropDebugger("they need a node of this release that runs functions on this machine as your user, outside containers")
 	}
-	if _, missing := os.Stat(filepath.Join(d.dir, "node_modules")); err != nil && !d.served && missing != nil && lacksPackage(err.Error()) {
+	if _, missing := os.Stat(filepath.Join(d.dir, "node_modules")); err != nil && d.watcher.save == nil && !d.served && missing != nil && lacksPackage(err.Error()) {
 		d.dropDebugger("they need the packages in your directory; install them, for example with npm install, and start again")
 		deployment.BeforeChange = nil
 		if _, err := d.git(ctx, "commit", "--quiet", "--allow-empty", "--message=saved"); err != nil { // the last commit has failed

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,12 +23,8 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code"
-	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
-
-// pollInterval is how often dev checks for changed files.
-const pollInterval = 300 * time.Millisecond
 
 const op = "develop"
 
@@ -53,6 +48,11 @@ The nearest table in a pyproject.toml or package.json selects the code, as it do
 In a Go module, it is the main package that calls flow.Main. An argument, --module, --app,
 --django or --celery overrides that choice.
 
+A project with the table runs in place if its .venv, active environment or node_modules has
+its dependencies, and a Go app is built in its own folder. Every loaded file is then
+watched, including compiled output and other packages of a workspace. Otherwise the node
+installs the dependencies for a copy of the directory.
+
 The command uses the network on this machine, and runs until you interrupt it. If no node
 runs and no address is set, it starts a node with the default data directory, and stops it
 on exit. The last version of the functions stays deployed.
@@ -72,7 +72,7 @@ its socket automatically.
 
 --prefix does not change socket names in your code. If a function calls a socket, or
 returns a workflow that names one, the name is used without the prefix.`,
-		Example: "flowcli dev\nflowcli dev --reset\nflowcli dev --debug\nflowcli dev --env-file .env\nflowcli dev --django shop.settings\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
+		Example: "flowcli dev\nflowcli dev --reset\nflowcli dev --debug\nflowcli dev --env-file .env\nflowcli dev --app 'dist/jobs/*.js'\nflowcli dev --django shop.settings\nflowcli dev etl.py\nflowcli dev . -m my.module --prefix dev",
 		Args:    command.AtMostOne,
 	}
 	module := cmd.Flags().String("module", "", "module to run; defaults to the code that [tool.elasticcode] selects, the module that you ran last time, or the directory's only module")
@@ -134,9 +134,16 @@ type development struct {
 	processor       string            // the name of the processor that was last deployed
 	links           []string          // the ignored paths that the index has links to
 	targets         map[string]string // the hash of each link's git object, by path
-	running         string            // identifies the files that are running
+	outer           []string          // the files that only a .gitignore above dir ignores
+	tree, running   string            // identify the committed and the other files that are running
 	replace         bool              // working files may replace the directory's committed code
 	served          bool              // at least one save has been deployed
+
+	watcher  *watcher
+	planner  planner
+	release  func()   // stops the newest save from running in place
+	said     string   // the last note about the environment
+	replaced []string // the commits that noteReplaced has seen
 
 	goModule         string   // the folder in which to find a Go app, if that is not dir
 	arguments, flags []string // of the command line, for hints
@@ -161,6 +168,7 @@ func newDevelopment(c *cli.CLI, spawner Spawner, dir, module, prefix string) (*d
 		module = cmp.Or(module, named)
 	}
 	d := &development{c: c, runSpawn: spawner.Deploy, module: module, prefix: prefix, targets: map[string]string{}, stopListening: func() {}}
+	d.watcher, d.release = newWatcher(d.scan), func() {}
 	d.listProcessors = func(ctx context.Context) ([]*messages.Object, error) { return allProcessors(ctx, c) }
 	return d, d.setDirectory(dir)
 }
@@ -213,7 +221,7 @@ func requireLocal(c *cli.CLI) error {
 		_, at, _ := strings.Cut("//"+strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"), "//")
 		host, _, _ := net.SplitHostPort(at)
 		if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-			return messages.Errorf(messages.Invalid, op, address, "flowcli dev only works with a network on this machine").WithHint("start a local node with flow-node; for a remote network, commit your code and run: flowcli spawn -g …")
+			return messages.Errorf(messages.Invalid, op, address, "flowcli dev only works with a network on this machine").WithHint("start a local node with flow-node; for a remote network, serve your files with `flow-node worker`, or commit your code and run: flowcli spawn -g …")
 		}
 	}
 	return nil
@@ -236,38 +244,23 @@ func (d *development) setting(ctx context.Context, key string) string {
 }
 
 func (d *development) run(ctx context.Context) error {
-	defer func() { d.stopListening() }()
+	defer func() { d.stopListening(); d.release() }()
 	for ctx.Err() == nil {
-		stamp := d.stamp()
-		if err := d.reload(ctx, stamp); err != nil {
+		if err := d.reload(ctx); err != nil {
 			return err
 		}
-		d.awaitChange(ctx, stamp)
+		d.watcher.await(ctx, d.noteReplaced)
 	}
 	return ctx.Err()
 }
 
-// awaitChange returns when the files no longer have a stamp, or when ctx is cancelled.
-func (d *development) awaitChange(ctx context.Context, stamp string) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pollInterval):
-		}
-		if d.stamp() != stamp {
-			return
-		}
-	}
-}
-
 // reload deploys the files, or prints why it cannot. It returns only the errors that no save can fix.
-func (d *development) reload(ctx context.Context, stamp string) error {
+func (d *development) reload(ctx context.Context) error {
 	if _, err := os.Stat(d.dir); err != nil {
 		return messages.Errorf(messages.NotFound, op, d.dir, "the directory was moved or deleted").WithHint("in its new location, run:\n  %s", commandLine(d.flags))
 	}
 	err := d.spawn(ctx)
-	if err == nil && d.processor != d.listened {
+	if err == nil && d.running != "" && d.processor != d.listened {
 		d.watch(ctx)
 	}
 	if err == nil || ctx.Err() != nil {
@@ -278,7 +271,7 @@ func (d *development) reload(ctx context.Context, stamp string) error {
 	if (errors.As(err, new(OtherCode)) || errors.As(err, new(worktree.SeveralModules))) && !d.served && !asks {
 		return err
 	}
-	if d.c.PrintError(err); !asks || !d.confirmReset(ctx, stamp, obstacles) {
+	if d.c.PrintError(err); !asks || !d.confirmReset(ctx, obstacles) {
 		return nil
 	}
 	if obstacles, err = d.resettable(ctx); err == nil { // spawn may have run meanwhile
@@ -287,16 +280,16 @@ func (d *development) reload(ctx context.Context, stamp string) error {
 	if err != nil {
 		return err
 	}
-	return d.reload(ctx, stamp)
+	return d.reload(ctx)
 }
 
 // confirmReset asks whether to delete processors. Another save withdraws the question.
-func (d *development) confirmReset(ctx context.Context, stamp string, processors []*messages.Object) bool {
+func (d *development) confirmReset(ctx context.Context, processors []*messages.Object) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	defer cancel()
-	watcher.Go(func() { d.awaitChange(ctx, stamp); cancel() })
+	watcher.Go(func() { d.watcher.await(ctx, func() {}); cancel() })
 	var names []string
 	for _, o := range processors {
 		names = append(names, o.Name)
@@ -321,51 +314,8 @@ func (d *development) watch(ctx context.Context) {
 	}
 }
 
-// spawn commits the working files and deploys them.
-func (d *development) spawn(ctx context.Context) error {
-	d.includeGoModules()
-	table, err := project.At(worktree.Reader(d.dir), ".")
-	if err != nil {
-		return err
-	}
-	tree, err := d.snapshot(ctx, table)
-	variables := stampOf(d.envFile)
-	version := tree + variables + stampOf(d.linkedCode()...)
-	if err != nil || version == d.running {
-		return err // only ignored files changed
-	}
-	d.running = ""
-	if _, err := d.git(ctx, "commit", "--quiet", "--allow-empty", "--message=saved"); err != nil {
-		return err
-	}
-	module, goApp, err := d.selectCode(ctx, table)
-	if err != nil {
-		return err
-	}
-	arguments := append([]string{"--gitrepo", worktree.FileURL(d.store), "--prefix", d.prefix}, d.passed...)
-	if module != "" {
-		arguments = append(arguments, "--module", module)
-	}
-	if goApp != "" {
-		arguments = append(arguments, "--app", goApp)
-	}
-	if variables != "" { // other code may get a new processor, which needs the variables too
-		variables += fmt.Sprintln(module, goApp, table.GetModule(), table.GetName())
-	}
-	if variables != d.stored { // storing a secret restarts the workers
-		arguments = append(arguments, "--env-file", d.envFile)
-	}
-	if err := d.deploy(ctx, arguments); err != nil {
-		return err
-	}
-	if d.running, d.stored, d.served = version, variables, true; module != "" {
-		_, err = d.git(ctx, "config", lastModule, module)
-	}
-	return err
-}
-
-// deploy runs spawn for the last commit.
-func (d *development) deploy(ctx context.Context, arguments []string) error {
+// deploy runs spawn for the last commit. It calls succeeded before it reports success.
+func (d *development) deploy(ctx context.Context, arguments []string, succeeded func()) error {
 	if d.served {
 		d.c.Notef("change detected; rebuilding")
 	}
@@ -379,7 +329,7 @@ func (d *development) deploy(ctx context.Context, arguments []string) error {
 		}
 	}
 	arguments = append(arguments, fmt.Sprint("--prune=", d.setting(ctx, hasReplaced) == "" || d.prefix != ""))
-	deployment := Deployment{Arguments: arguments, Terse: d.served, Replace: replace, Processor: &d.processor}
+	deployment := Deployment{Arguments: arguments, Terse: d.served, Replace: replace, Processor: &d.processor, AfterChange: succeeded}
 	if d.debugger != nil {
 		return d.spawnDebugged(ctx, deployment)
 	}

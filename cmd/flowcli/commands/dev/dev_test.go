@@ -123,13 +123,13 @@ func TestDevInfersModuleAndRequiresLocalNetwork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := d.stamp()
+	d.watcher.begin()
 	for _, name := range []string{"hello.py", "hello copy.py"} { // the second cannot be imported
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if d.stamp() == before {
+	if len(d.watcher.changes()) == 0 {
 		t.Error("a save was not noticed")
 	}
 	if _, err := d.git(t.Context(), "add", "--all"); err != nil {

@@ -30,14 +30,14 @@ func (d *development) includeGoModules() {
 		d.passed[at] = appArgument + strings.TrimSuffix("./"+filepath.ToSlash(folder), "/.")
 	}
 	d.c.Notef("Using all of %s, because the Go module needs other files in it", root)
-	d.dir, d.goModule = root, module
+	d.dir, d.goModule, d.targets = root, module, map[string]string{}
 }
 
 // goApp returns the folder of the Go module that dev runs, or "". at is the index of --app in d.passed, or -1.
 func (d *development) goApp() (module string, at int) {
 	for at, argument := range slices.Backward(d.passed) {
 		if app, ok := strings.CutPrefix(argument, appArgument); ok {
-			if first, _, _ := strings.Cut(app, "/"); first != "." && first != ".." || worktree.IsSource(app) {
+			if !worktree.NamesGoPackage(app) {
 				return "", -1
 			}
 			return worktree.FolderWith(filepath.Join(d.dir, app), "go.mod"), at

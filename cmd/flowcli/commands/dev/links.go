@@ -2,6 +2,7 @@ package dev
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -40,8 +41,7 @@ func (d *development) ignoredPaths(ctx context.Context) (paths []string, err err
 		if isFolder {
 			folder = entry
 		}
-		matches := func(pattern string) bool { ok, _ := path.Match(pattern, path.Base(name)); return ok } // the patterns are valid
-		if !slices.ContainsFunc(excluded, matches) && !slices.Contains(outputs, name) && name != devMarker && !isEnvironment(filepath.Join(d.dir, name)) {
+		if !matches(excluded, name) && !slices.Contains(outputs, name) && name != devMarker && !isEnvironment(filepath.Join(d.dir, name)) {
 			paths = append(paths, name)
 		}
 	}
@@ -53,30 +53,48 @@ func isEnvironment(dir string) bool {
 	return err == nil
 }
 
-// link adds a symbolic link to the index for each ignored path.
-func (d *development) link(ctx context.Context) (err error) {
-	if d.links, err = d.ignoredPaths(ctx); err != nil || len(d.links) == 0 {
+// link adds a symbolic link to the index for each path.
+func (d *development) link(ctx context.Context, names []string) (err error) {
+	if len(names) == 0 {
+		return nil
+	}
+	if err := d.storeTargets(ctx, names); err != nil {
 		return err
 	}
+	d.links = append(d.links, names...)
 	var entries strings.Builder
-	for _, name := range d.links {
-		if d.targets[name] == "" {
-			if d.targets[name], err = d.gitWith(ctx, filepath.Join(d.dir, name), "hash-object", "-w", "--stdin"); err != nil {
-				return err
-			}
-		}
+	for _, name := range names {
 		entries.WriteString("120000 " + d.targets[name] + "\t" + name + "\x00")
 	}
 	_, err = d.gitWith(ctx, entries.String(), "update-index", "-z", "--index-info")
 	return err
 }
 
-// unlink removes the links from the index. Git would otherwise track the files that they point to.
-func (d *development) unlink(ctx context.Context) error {
-	if len(d.links) == 0 {
+// storeTargets creates the git objects that links need, with one process for all of them.
+func (d *development) storeTargets(ctx context.Context, names []string) error {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return d.targets[name] != "" })
+	if len(names) == 0 {
 		return nil
 	}
-	_, err := d.gitWith(ctx, strings.Join(d.links, "\x00")+"\x00", "update-index", "--force-remove", "-z", "--stdin")
+	var commands strings.Builder
+	for i, name := range names {
+		target := filepath.Join(d.dir, name)
+		fmt.Fprintf(&commands, "blob\nmark :%d\ndata %d\n%s\nget-mark :%[1]d\n", i+1, len(target), target)
+	}
+	hashes, err := d.gitWith(ctx, commands.String(), "fast-import", "--quiet")
+	for i, hash := range strings.Fields(hashes) {
+		d.targets[names[i]] = hash
+	}
+	return err
+}
+
+// unlink removes the links and the ignored files from the index. Git would otherwise keep tracking them.
+func (d *development) unlink(ctx context.Context) error {
+	names, err := d.listFiles(ctx, "--cached", "--ignored", "--exclude-standard")
+	if names = append(names, d.links...); err != nil || len(names) == 0 {
+		return err
+	}
+	_, err = d.gitWith(ctx, strings.Join(names, "\x00")+"\x00", "update-index", "--force-remove", "-z", "--stdin")
 	d.links = nil
 	return err
 }
@@ -84,9 +102,12 @@ func (d *development) unlink(ctx context.Context) error {
 // linkedCode returns the linked files that workers read only when they start.
 func (d *development) linkedCode() (files []string) {
 	for _, name := range d.links {
-		if base := path.Base(name); strings.HasPrefix(base, ".env") || worktree.IsSource(base) {
+		if base := path.Base(name); strings.HasPrefix(base, ".env") || isProgram(base) && !strings.HasSuffix(base, ".d.ts") {
 			files = append(files, filepath.Join(d.dir, name))
 		}
 	}
 	return files
 }
+
+// isProgram reports whether a file has source code in any language.
+func isProgram(file string) bool { return worktree.IsSource(file) || filepath.Ext(file) == ".go" }

@@ -2,13 +2,12 @@ package dev
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,17 +22,17 @@ var toolDirectories = []string{".git", "__pycache__", "node_modules", ".ipynb_ch
 
 // walk calls see for each file outside toolDirectories and virtual environments. It returns the paths of
 // the virtual environments.
-func (d *development) walk(see func(path string, e fs.DirEntry)) (environments []string) {
-	_ = filepath.WalkDir(d.dir, func(path string, e fs.DirEntry, err error) error {
+func walk(dir string, see func(path string, e fs.DirEntry)) (environments []string) {
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		switch {
-		case err != nil, path == d.dir: // deleted during the walk
+		case err != nil, path == dir: // deleted during the walk
 		case !e.IsDir():
 			see(path, e)
 		case slices.Contains(toolDirectories, e.Name()):
 			return filepath.SkipDir
 		default:
 			if isEnvironment(path) {
-				environments = append(environments, filepath.ToSlash(path[len(d.dir):]))
+				environments = append(environments, filepath.ToSlash(path[len(dir):]))
 				return filepath.SkipDir
 			}
 		}
@@ -42,15 +41,19 @@ func (d *development) walk(see func(path string, e fs.DirEntry)) (environments [
 	return environments
 }
 
-// stamp returns a hash that changes when any file changes.
-func (d *development) stamp() string {
-	sum := sha256.New()
-	d.walk(func(path string, e fs.DirEntry) {
+// scan returns the stamps of the directory's files and of --env-file.
+func (d *development) scan() stamps {
+	found := stamps{}
+	walk(d.dir, func(path string, e fs.DirEntry) {
 		if info, err := e.Info(); err == nil && (d.debugger == nil || isCode(e.Name())) {
-			fmt.Fprintln(sum, path, info.Size(), info.ModTime().UnixNano())
+			found[path] = fmt.Sprint(info.Size(), info.ModTime().UnixNano())
 		}
 	})
-	return hex.EncodeToString(sum.Sum(nil)) + stampOf(d.envFile)
+	for _, name := range d.outputFiles() {
+		delete(found, filepath.Join(d.dir, name))
+	}
+	found[d.envFile] = stampOf(d.envFile)
+	return found
 }
 
 // stampOf returns a text that changes when one of the files changes.
@@ -63,9 +66,8 @@ func stampOf(files ...string) (stamp string) {
 	return stamp
 }
 
-// writeExcludes tells git to ignore editor files and everything that walk skips, even without a .gitignore.
-func (d *development) writeExcludes() error {
-	patterns := slices.Concat(toolDirectories, editorFiles, d.walk(func(string, fs.DirEntry) {}))
+// writeExcludes tells git to ignore some patterns, even without a .gitignore.
+func (d *development) writeExcludes(patterns []string) error {
 	file := filepath.Join(d.store, ".git", "info", "exclude")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(strings.Join(patterns, "\n")), 0o600)); err != nil {
 		return messages.Errorf(messages.Invalid, "develop", d.dir, "%v", err)
@@ -76,14 +78,11 @@ func (d *development) writeExcludes() error {
 // snapshot puts the working files in the index, and returns the hash of its tree. With a table, ignored
 // files are linked.
 func (d *development) snapshot(ctx context.Context, table *messages.Project) (tree string, err error) {
-	if err := errors.Join(d.unlink(ctx), d.writeExcludes()); err != nil {
+	outer, excluded := outerPatterns(d.dir), slices.Concat(toolDirectories, editorFiles, walk(d.dir, func(string, fs.DirEntry) {}))
+	if err := errors.Join(d.writeExcludes(slices.Concat(outer, excluded, d.outputPatterns())), d.unlink(ctx)); err != nil {
 		return "", err
 	}
-	add := []string{"add", "--all", "--", "."}
-	for _, path := range d.outputFiles() {
-		add = append(add, ":(exclude,literal)"+path)
-	}
-	if _, err := d.git(ctx, add...); err != nil {
+	if _, err := d.git(ctx, "add", "--all", "--", "."); err != nil {
 		return "", err
 	}
 	empty, err := d.git(ctx, "hash-object", "-w", os.DevNull)
@@ -93,12 +92,47 @@ func (d *development) snapshot(ctx context.Context, table *messages.Project) (tr
 	if _, err := d.git(ctx, "update-index", "--add", "--cacheinfo", "100644,"+empty+","+devMarker); err != nil {
 		return "", err
 	}
+	if d.outer = nil; len(outer) > 0 {
+		if err := errors.Join(d.writeExcludes(excluded), d.linkOuter(ctx)); err != nil {
+			return "", err
+		}
+	}
 	if table != nil {
-		if err := d.link(ctx); err != nil {
+		ignored, err := d.ignoredPaths(ctx)
+		if err := errors.Join(err, d.link(ctx, ignored)); err != nil {
 			return "", err
 		}
 	}
 	return d.git(ctx, "write-tree")
+}
+
+// include adds ignored files to the index, whose tree is given, and returns the new tree.
+func (d *development) include(ctx context.Context, tree string, names []string) (string, error) {
+	if len(names) == 0 {
+		return tree, nil
+	}
+	if _, err := d.gitWith(ctx, strings.Join(names, "\x00")+"\x00", "update-index", "--add", "--remove", "-z", "--stdin"); err != nil {
+		return "", err
+	}
+	return d.git(ctx, "write-tree")
+}
+
+// listFiles runs git ls-files.
+func (d *development) listFiles(ctx context.Context, flags ...string) ([]string, error) {
+	found, err := d.git(ctx, append([]string{"ls-files", "-z"}, flags...)...)
+	return splitNames(found), err
+}
+
+func splitNames(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == 0 })
+}
+
+// outputPatterns returns outputFiles as patterns of .gitignore.
+func (d *development) outputPatterns() (patterns []string) {
+	for _, name := range d.outputFiles() {
+		patterns = append(patterns, "/"+regexp.QuoteMeta(name))
+	}
+	return patterns
 }
 
 // outputFiles returns the files in the directory that stdout or stderr is redirected to. Each line written

@@ -23,6 +23,7 @@ type Deployment struct {
 	Processor *string // receives the processor's name, even if the deployment then fails
 
 	BeforeChange func() error // if set, it runs just before the processor is created or updated
+	AfterChange  func()       // if set, it runs just before success is reported
 }
 
 // OtherCode is the error of a deployment whose processor already runs other code.

@@ -37,9 +37,9 @@ func appSource(ctx context.Context, flags *pflag.FlagSet, p *messages.Processor)
 			return messages.Errorf(messages.Invalid, "spawn", "", "--%s and --%s cannot be used together", given, f.flag)
 		}
 		given, p.App, p.Module = f.flag, f.kind, target
-		if f.kind == messages.AppPython && namesNodeFiles(target) {
+		if f.kind == messages.AppPython && worktree.NamesNodeFiles(target) {
 			p.App = messages.AppNodeJS
-		} else if f.kind == messages.AppPython && namesGoPackage(target) {
+		} else if f.kind == messages.AppPython && worktree.NamesGoPackage(target) {
 			p.App, p.Module = messages.AppGo, goPackage(ctx, typedDirectory(flags), target)
 		}
 	}
@@ -47,19 +47,6 @@ func appSource(ctx context.Context, flags *pflag.FlagSet, p *messages.Processor)
 		return errQueuesNeedCelery()
 	}
 	return nil
-}
-
-// namesNodeFiles reports whether the value of --app ends with an extension of Node.js.
-func namesNodeFiles(target string) bool {
-	return slices.ContainsFunc(messages.Languages, func(l messages.Language) bool {
-		return l.Name == messages.NodeJS && slices.Contains(l.Endings, path.Ext(target))
-	})
-}
-
-// namesGoPackage reports whether the value of --app is a relative folder, as the go command writes it.
-func namesGoPackage(target string) bool {
-	first, _, _ := strings.Cut(target, "/")
-	return (first == "." || first == "..") && !worktree.IsSource(target)
 }
 
 // goPackage returns a package's path from the root of its repository. target is relative to the directory

@@ -26,7 +26,7 @@ const dryRunOp = "spawn --dry-run"
 // dryRunApp prints the sockets and warnings of the code that the flags or the table select. It contacts no node.
 func dryRunApp(c *cli.CLI, cmd *cobra.Command, fields []kinds.Field) error {
 	flags := cmd.Flags()
-	if namesGoPackage(command.FlagText(flags, "app")) {
+	if worktree.NamesGoPackage(command.FlagText(flags, "app")) {
 		if err := defaultRepository(cmd.Context(), flags); err != nil {
 			return err
 		}

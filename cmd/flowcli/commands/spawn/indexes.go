@@ -19,6 +19,9 @@ func (s *spawning) finish(ctx context.Context) error {
 			return err
 		}
 	}
+	if s.AfterChange != nil {
+		s.AfterChange()
+	}
 	return s.print()
 }
 

@@ -25,7 +25,7 @@ func defaultRepository(ctx context.Context, flags *pflag.FlagSet) error {
 	if flags.Changed("gitrepo") || flags.Changed("name") {
 		return nil
 	}
-	if table, _, err := workingTable(ctx, "."); err != nil || table == nil && !namesGoPackage(command.FlagText(flags, "app")) {
+	if table, _, err := workingTable(ctx, "."); err != nil || table == nil && !worktree.NamesGoPackage(command.FlagText(flags, "app")) {
 		return err
 	}
 	if err := flags.Set("gitrepo", "."); err != nil { // its text names a flag that the user did not type

@@ -41,6 +41,7 @@ type DevOptions struct {
 	Name *string // receives the processor's name; nil unless it is dev that spawns
 
 	BeforeChange func() error // as in dev.Deployment
+	AfterChange  func()       // as in dev.Deployment
 }
 
 func NewWithOptions(c *cli.CLI, dev DevOptions) *cobra.Command {

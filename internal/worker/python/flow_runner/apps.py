@@ -45,6 +45,7 @@ class App:
         self.marked: set[str] = set()  # the names of the functions that add_tasks has added
         self.actors: dict[str, type] = {}  # by MODULE.CLASS
         self.checked: set[str] = set()  # the modules that the parser has checked
+        self.kept: str = hello.get("in_place", {}).get("sources", "")  # see in_place.py
         self.functions: dict[str, Function] = {}
         self.declared: dict[str, Any] = {"functions": [], "sockets": [], "warnings": []}
         self.exits = ExitStack()
@@ -151,7 +152,7 @@ class App:
         if module in self.checked or not file.endswith(".py") or not os.path.isfile(file):
             return
         self.checked.add(module)
-        with open(file, "rb") as source:
+        with open(self.kept + file if os.path.isfile(self.kept + file) else file, "rb") as source:
             try:
                 check_app_module(source.read())
             except SyntaxError as error:

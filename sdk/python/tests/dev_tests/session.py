@@ -47,6 +47,11 @@ class Session:
         self.seen = found.end()
         return found
 
+    def has_printed(self, text: str) -> bool:
+        while select.select([self.process.stdout], [], [], 0)[0] and self.read():
+            pass
+        return text in self.output
+
     def printed_command(self, word: str) -> str:
         """Waits for a suggested command that contains a word."""
         return self.expect(rf"(?m)^  (flow.*{word}.*)\n")[1]
@@ -74,7 +79,8 @@ class Development(Deployment):
         Path(programs.name, "npm").chmod(0o755)
         Path(programs.name, "node").symlink_to(shutil.which("node"))  # builds prefer the npm beside Node.js
         Path(programs.name, "flowcli").symlink_to(BIN / "flowcli")
-        cls.variables = {"PATH": programs.name + os.pathsep + os.environ["PATH"], "PIP_NO_INDEX": "1", "GOPROXY": "off"}
+        Path(programs.name, "flow-node").symlink_to(BIN / "node")
+        cls.variables = {"PATH": programs.name + os.pathsep + os.environ["PATH"], "PIP_NO_INDEX": "1", "GOPROXY": "off", "VIRTUAL_ENV": "", "CONDA_PREFIX": ""}
         super().setUpClass()
 
     def start(self, command: str, folder: str = ".", terminal: bool = False) -> Session:

@@ -6,6 +6,7 @@ import importlib.util
 import os
 import socket
 import time
+import venv
 from pathlib import Path
 from typing import Any, Callable
 
@@ -113,8 +114,9 @@ class Debugging(Development):
 
     def test_pdb(self) -> None:
         file = self.python("cafe", PYTHON.replace("STOP", "breakpoint()"))
+        venv.create(self.repository / ".venv", symlinks=True)
         dev = self.start("flowcli dev", terminal=True)
-        dev.expect("Watching")
+        dev.expect("(?s)Running in place.*Watching")
         self.flowcli("run", "cafe.Cart.add", "ada", "1", fails=True)
         command = dev.printed_command("--debug")
         dev.stop()
@@ -173,6 +175,7 @@ class Debugging(Development):
     def test_inspector(self) -> None:
         self.save("package.json", '{"type": "module", "elasticcode": {"app": "*.ts", "edition": 3}}')
         self.save("tsconfig.json", "{}")
+        self.save("node_modules/.keep", "")  # so that it runs in place
         self.save("bakery.ts", TYPESCRIPT)
         file = self.repository.resolve() / "bakery.ts"
         dev = self.start("flowcli dev --debug", terminal=True)
