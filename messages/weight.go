@@ -42,12 +42,12 @@ func (c *Call) Weight() int {
 		n += 128 // the numbers of delayed, keyed and durable calls
 	}
 	n += len(c.MailboxKey) + len(c.Leader) + len(c.Asked) + len(c.Stalled) + len(c.After) + len(c.SameCommit) + len(c.GetStep().GetCommit())
-	n += len(c.NeededVersion) + len(c.TriedVersion) + len(c.RepairedAs)
+	n += len(c.NeededVersion) + len(c.TriedVersion) + len(c.RepairedAs) + len(c.ResolveKey) + len(c.Cause)
 	if c.LastError != nil {
 		n += field + proto.Size(c.LastError)
 	}
 	if c.DeadlineAt != 0 || c.Stalls != 0 || c.Snoozes != 0 {
-		n += 48 + len(c.ResolveKey)
+		n += 48
 	}
 	if c.SharedLimit != "" || c.LimitKey != "" {
 		n += 4*field + len(c.SharedLimit) + len(c.LimitKey)
