@@ -63,7 +63,7 @@ func asCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 func undeclaredLimit(ctx *apply.Context, k *socket.Socket, c *messages.Changes) string {
 	for _, r := range c.GetRequests() {
 		if name := stepLimit(ctx, r); name != "" && ctx.Limit(k.Config.Processor, name) == nil {
-			return fmt.Sprintf("step %.80s: shared limit %.80q is not declared; declare it outside any function, and deploy again", r.Target, name)
+			return fmt.Sprintf("step %.80s: shared limit %.80q is not declared; declare it outside any function, deploy, and upgrade this call", r.Target, name)
 		}
 	}
 	return ""
