@@ -72,7 +72,7 @@ def ship(order_id: UUID) -> None:
         order.save()
 
 
-@task(retries=20)
+@task(retries=5, after_retries="stall")
 def cancel(order_id: UUID, reason: str) -> bool:
     """Cancels an order and returns its items to the stock. Returns False if it has been shipped."""
     with transaction.atomic():
@@ -85,6 +85,6 @@ def cancel(order_id: UUID, reason: str) -> bool:
         return order.status == Status.CANCELLED
 
 
-@task(retries=20)
+@task(retries=5, after_retries="stall")
 def refund(order_id: UUID) -> None:
     provider.refund(key=str(order_id))
