@@ -35,3 +35,15 @@ func TestOnlyTrustedCodeWithoutBuildSettingsRunsInPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestRetentionSeesOnlyTheFoldersOfTheNode(t *testing.T) {
+	built := messages.Environment{Dir: "built", Interpreter: "built/python", Save: new(messages.Save)}
+	working := messages.Environment{Dir: "shop", Interpreter: "shop/python", Save: &messages.Save{Checkout: "checkout", Latest: func() messages.Environment { return built }}}
+	var got []string
+	for _, e := range withoutWorkingFiles([]messages.Environment{working, {Dir: "other"}}) {
+		got = append(got, e.Dir+":"+e.Interpreter)
+	}
+	if want := "checkout: built:built/python other:"; strings.Join(got, " ") != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
