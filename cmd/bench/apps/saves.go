@@ -82,7 +82,9 @@ func Saves(ctx context.Context, o harness.Options, dir string, r *report.Report)
 func (p savedProject) measure(ctx context.Context, o harness.Options, dir string) (save, start float64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, savesLimit)
 	defer cancel()
-	w, err := harness.StartNetwork(ctx, o, dir, 1)
+	w, err := harness.StartPrepared(ctx, o, dir, 1, func(n *chaos.Node) {
+		n.Env = append(n.Env, "PYTHONDONTWRITEBYTECODE=") // otherwise each worker compiles the packages that uv has installed
+	})
 	if err != nil {
 		return 0, 0, err
 	}
