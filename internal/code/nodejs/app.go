@@ -23,8 +23,8 @@ import (
 // the node reads them, and the worker reports that manifest once it has loaded the files. The worker
 // adds the declarations that the files export.
 
-// NotAppFile matches declarations and tests, which often share a folder with tasks.
-var NotAppFile = regexp.MustCompile(`\.(d|test|spec)\.\w+$|(^|/)node_modules/`)
+// NotAppFile matches declarations, tests and the lock files of Emacs, which often share a folder with tasks.
+var NotAppFile = regexp.MustCompile(`\.(d|test|spec)\.\w+$|(^|/)(node_modules/|\.#[^/]*$)`)
 
 // appModules returns the files that match comma-separated patterns, by module name. A module is
 // named for its path below the pattern's fixed folders. list returns the candidates for a pattern.

@@ -45,6 +45,11 @@ func CheckEnvironment(ctx context.Context, c build.Checkout, folder string) save
 	}
 	i.lockFile, i.locked = lockedVersions(c)
 	i.visit(filepath.Join(c.Dir, folder))
+	if isTypeScript(c.Module.File) {
+		for _, file := range c.Candidates("tsconfig.json") {
+			i.Inputs = withBaseConfigs(i.Inputs, file)
+		}
+	}
 	return i.Environment
 }
 

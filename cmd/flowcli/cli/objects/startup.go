@@ -3,7 +3,10 @@ package objects
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
@@ -20,6 +23,7 @@ type Startup struct {
 
 	Commit      string // that the caller has deployed, if it is known
 	UntilCanary bool   // a running canary also ends the wait
+	OnlyNewCode bool   // a failure of the previous code does not end the wait
 }
 
 // errCanRun ends a watch whose purpose is reached.
@@ -119,12 +123,32 @@ func updateFailed(r *messages.ObjectResponse) bool {
 	return failed && r.Object.GetProcessor().GetServing() != nil
 }
 
+// withStatusOfUpdate returns r with the status of the new code, if the previous code is failing or still
+// starting. The processor's own status and message then describe only the previous code.
+func withStatusOfUpdate(r *messages.ObjectResponse) *messages.ObjectResponse {
+	at := slices.IndexFunc(r.Related, func(o *messages.Object) bool { return o.GetDeployment() != nil })
+	if at < 0 || r.Object.GetProcessor().GetServing() == nil || r.Object.Status == "running" {
+		return r
+	}
+	r = proto.CloneOf(r)
+	switch o := r.Object; {
+	case updateFailed(r):
+		o.Status, o.Message, o.GetProcessor().Serving = "failed", r.Related[at].GetDeployment().NextMessage, nil
+	case o.Status == "failed":
+		o.Status, o.Message = "starting", ""
+	}
+	return r
+}
+
 // watch shows see the processor now and each time it changes, until see gives
 // an error.
 func (p Startup) watch(ctx context.Context, see func(*messages.ObjectResponse) error) error {
 	for r, err := range p.Client.Watch(ctx, messages.Kind_KIND_PROCESSOR, p.Processor) {
 		if err != nil {
 			return err
+		}
+		if p.OnlyNewCode {
+			r = withStatusOfUpdate(r)
 		}
 		if err := see(r); err != nil {
 			return err

@@ -49,7 +49,7 @@ In a Go module, it is the main package that calls flow.Main. An argument, --modu
 --django or --celery overrides that choice.
 
 A project with the table runs in place if its .venv, active environment or node_modules has
-its dependencies, and a Go app is built in its own folder. Every loaded file is then
+its dependencies, and a Go app is built in its own folder. Every loaded module is then
 watched, including compiled output and other packages of a workspace. Otherwise the node
 installs the dependencies for a copy of the directory.
 
@@ -141,6 +141,7 @@ type development struct {
 
 	watcher  *watcher
 	planner  planner
+	siblings stamps   // the last result of siblingData
 	release  func()   // stops the newest save from running in place
 	said     string   // the last note about the environment
 	replaced []string // the commits that noteReplaced has seen

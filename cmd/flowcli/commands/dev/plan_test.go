@@ -104,6 +104,7 @@ func TestOnlyChangedContentsReloadInPlace(t *testing.T) {
 		return errors.Join(s.Keep(filepath.Join(root, "common/fees.py")), write("api/started.txt", s.Commit), failure)
 	})
 	check(t, d.spawn(t.Context()))
+	check(t, d.spawn(t.Context())) // the second import shows who writes started.txt
 	for _, step := range []struct {
 		name, text string
 		reloads    int

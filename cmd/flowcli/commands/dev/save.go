@@ -102,7 +102,8 @@ func (d *development) save(ctx context.Context) (p plan, err error) {
 	if p.save != nil {
 		version += d.watcher.add(p.programs...)
 	}
-	if version == d.running && !d.differs(ctx, p, tree) {
+	if edited := d.watchSiblingData(ctx, p); !edited && version == d.running && !d.differs(ctx, p, tree) {
+		d.watcher.unsure = false
 		return p, nil
 	}
 	d.running = ""
@@ -159,8 +160,9 @@ func (d *development) commitAndDeploy(ctx context.Context, p plan, arguments []s
 		return err
 	}
 	err := d.deploy(ctx, arguments, func() {
+		known := d.watcher.written
 		d.watcher.written = nil
-		accepted := d.noteLoaded(ctx, p)
+		accepted := d.noteLoaded(ctx, p, known)
 		if d.say(p.description(accepted)); accepted {
 			if err := p.save.SetGood(); err != nil {
 				d.c.PrintError(err)
@@ -170,7 +172,7 @@ func (d *development) commitAndDeploy(ctx context.Context, p plan, arguments []s
 		d.watcher.keepOnly(slices.Concat(p.environment.Inputs, p.programs, d.linkedCode()))
 		d.retryStalled(ctx)
 	})
-	if err != nil && d.noteLoaded(ctx, p) {
+	if err != nil && d.noteLoaded(ctx, p, d.watcher.written) {
 		d.say(p.description(true))
 		d.watcher.widen(p.environment.Local)
 	}
@@ -204,11 +206,12 @@ func (d *development) publish(ctx context.Context, p plan) (err error) {
 }
 
 // noteLoaded reports whether the node has run a save in place. Its import may then have written files.
-func (d *development) noteLoaded(ctx context.Context, p plan) (accepted bool) {
+// known has those of the previous import.
+func (d *development) noteLoaded(ctx context.Context, p plan, known []string) (accepted bool) {
 	if accepted = p.save != nil && p.save.Has(saves.Accepted); !accepted || p.save.App == messages.AppGo {
 		return accepted
 	}
-	d.watcher.ignoreWritten(d.envFile)
+	d.watcher.ignoreWritten(d.envFile, known)
 	if len(d.watcher.written) == 0 {
 		return true
 	}
@@ -216,6 +219,11 @@ func (d *development) noteLoaded(ctx context.Context, p plan) (accepted bool) {
 	names = slices.DeleteFunc(names, func(name string) bool {
 		return !slices.Contains(d.watcher.written, filepath.Join(d.dir, name)) || slices.Contains(d.links, name) || slices.Contains(d.outer, name)
 	})
+	for _, file := range d.watcher.written {
+		if _, found := d.siblings[file]; found {
+			names = append(names, file)
+		}
+	}
 	if len(names) > 0 {
 		d.c.Notef("Not watching these files until the next reload, because they changed while the code was loading: %s", strings.Join(names, ", "))
 	}

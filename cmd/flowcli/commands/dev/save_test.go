@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code/saves"
 )
 
@@ -63,7 +64,7 @@ func TestCodeThatIsSavedDuringAnImportReloads(t *testing.T) {
 	w := newWatcher(func() stamps { return folder })
 	w.begin()
 	folder = stamps{"shop.py": "2", "started.txt": "2"}
-	w.ignoreWritten("")
+	w.ignoreWritten("", []string{"shop.py", "started.txt"})
 	if changed := w.changes(); len(changed) != 1 || changed["shop.py"] == "" {
 		t.Errorf("changed: %v", changed)
 	}
@@ -93,5 +94,47 @@ func TestASaveNamesASiblingThatItsCommitLacks(t *testing.T) {
 	d, _ := acceptingDevelopment(t, root, func(*saves.Save) error { return nil })
 	if check(t, d.spawn(t.Context())); d.watcher.save == nil || d.watcher.save.Outside != sibling {
 		t.Errorf("the save is %+v", d.watcher.save)
+	}
+}
+
+func TestDataAndSettingsOfAWorkspaceReload(t *testing.T) {
+	if _, err := exec.LookPath("node"); err != nil {
+		t.Skip("SKIPPED: there is no Node.js")
+	}
+	root := writeTree(t, files{".gitignore": "*.log", "node_modules/@a/.keep": "", "api/jobs.ts": "", "api/query.sql": "", "api/a.log": "",
+		"api/package.json":  `{"elasticcode": {"app": "*.ts"}, "dependencies": {"@a/lib": "*"}}`,
+		"api/tsconfig.json": `{/* "extends": "../unused" */ "extends": ["../base", "@a/lib/shared.json"]}`, "base.json": `{"extends": "./api"}`,
+		"lib/package.json": "{}", "lib/shared.json": `{"extends": "../deep.json"}`, "lib/mail.txt": "", "lib/started.txt": "", "lib/a.log": "", "lib/unused.ts": ""})
+	_, err := worktree.Git(t.Context(), root, "init", "--quiet")
+	check(t, errors.Join(err, os.Symlink("../../lib", filepath.Join(root, "node_modules/@a/lib")), os.Symlink("ada@host.1", filepath.Join(root, "api/.#jobs.ts"))))
+	edit := func(name string) error {
+		text, _ := os.ReadFile(filepath.Join(root, name)) // it can be new
+		return os.WriteFile(filepath.Join(root, name), append(text, ' '), 0o600)
+	}
+	var during []string // the file that changes during each of the next loads
+	d, deployments := acceptingDevelopment(t, filepath.Join(root, "api"), func(*saves.Save) (err error) {
+		if len(during) > 0 {
+			err, during = edit(during[0]), during[1:]
+		}
+		return err
+	})
+	check(t, d.spawn(t.Context()))
+	for _, step := range []struct {
+		name, during string
+		reloads      int
+	}{
+		{"base.json", "", 1}, {"deep.json", "", 1}, {"unused.json", "", 0}, {"lib/mail.txt", "", 1}, {"lib/a.log", "", 0}, {"lib/unused.ts", "", 0},
+		{"api/jobs.ts", "api/a.log", 1}, {"api/jobs.ts", "api/query.sql", 2}, {"api/query.sql", "", 1},
+		{"api/jobs.ts", "api/1.txt api/2.txt api/3.txt", 2},
+		{"api/jobs.ts", "lib/started.txt lib/started.txt lib/started.txt", 2}, {"api/jobs.ts", "lib/started.txt", 1}, {"api/a.log", "", 0},
+	} {
+		*deployments, during = 0, strings.Fields(step.during)
+		check(t, edit(step.name))
+		for i := 0; i < 5 && len(d.watcher.changes()) > 0; i++ {
+			check(t, d.spawn(t.Context()))
+		}
+		if *deployments != step.reloads {
+			t.Errorf("%+v: %d reloads", step, *deployments)
+		}
 	}
 }

@@ -41,7 +41,7 @@ func walk(dir string, see func(path string, e fs.DirEntry)) (environments []stri
 	return environments
 }
 
-// scan returns the stamps of the directory's files and of --env-file.
+// scan returns the stamps of the directory's files, of its siblings' data and of --env-file.
 func (d *development) scan() stamps {
 	found := stamps{}
 	walk(d.dir, func(path string, e fs.DirEntry) {
@@ -51,6 +51,9 @@ func (d *development) scan() stamps {
 	})
 	for _, name := range d.outputFiles() {
 		delete(found, filepath.Join(d.dir, name))
+	}
+	for file := range d.siblings {
+		found[file] = stampOf(file)
 	}
 	found[d.envFile] = stampOf(d.envFile)
 	return found

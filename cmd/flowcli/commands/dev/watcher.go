@@ -52,6 +52,7 @@ type watcher struct {
 	save     *saves.Save     // its loaded files are added to contents; it can be nil
 	loaded   map[string]bool // those that have been added
 	written  []string        // the data files that changed while the last good save or a later one was loading
+	unsure   bool            // other data files changed during the last load
 
 	nearby     []string // more folders to watch, after a failure
 	neighbours stamps   // their code
@@ -93,11 +94,18 @@ func (w *watcher) keepOnly(paths []string) {
 	maps.DeleteFunc(w.contents, func(path, _ string) bool { return !w.loaded[path] && !slices.Contains(paths, path) })
 }
 
-// ignoreWritten also ignores the data files that have changed since begin, except for one.
-func (w *watcher) ignoreWritten(except string) {
+// ignoreWritten also ignores the data files that have changed since begin, except for one. The user may
+// have saved a file that is not known yet, so it causes one more load. Only that load shows what an import writes.
+func (w *watcher) ignoreWritten(except string, known []string) {
+	repeated := w.unsure
+	w.unsure = false
 	for _, path := range w.folder.changesTo(w.scan()) {
-		if path != except && !isCode(filepath.Base(path)) && !slices.Contains(w.written, path) {
+		switch {
+		case path == except || isCode(filepath.Base(path)) || slices.Contains(w.written, path):
+		case repeated || slices.Contains(known, path):
 			w.written = append(w.written, path)
+		default:
+			w.unsure = true
 		}
 	}
 }

@@ -347,7 +347,7 @@ func (s *spawning) build(ctx context.Context, flags *pflag.FlagSet) ([]string, e
 }
 
 func (s *spawning) coming() objects.Startup {
-	return objects.Startup{CLI: s.c, Client: s.net, Processor: s.processor.Name, Terse: s.Terse, Commit: s.commit}
+	return objects.Startup{CLI: s.c, Client: s.net, Processor: s.processor.Name, Terse: s.Terse, Commit: s.commit, OnlyNewCode: s.WorkingFiles}
 }
 
 // step tells of the way.

@@ -85,6 +85,8 @@ class InPlace(Development):
         dev = self.start("flowcli dev", folder)
         dev.expect("Watching|Error.*\n")
         self.assertRegex(dev.output, "(?s)Running in place.*Watching")
+        if (self.repository / folder / "started.txt").exists():  # a second import shows that the user has not saved it
+            dev.expect("(?s)Not watching.*started.txt.*reloaded")
         return dev
 
     def installed(self) -> set[Path]:
@@ -117,6 +119,7 @@ class InPlace(Development):
         self.save("api/.env", "PASSWORD=swordfish\n")
         installed = self.installed()
         dev, fee = self.develop("api"), Socket(app + ".fee")
+        started = dev.seen
         self.assertEqual(fee(1), 7)
         call = self.open_order(app)
         self.reload(dev, sibling, "7", "8")
@@ -135,7 +138,7 @@ class InPlace(Development):
         self.assertEqual(fee(1), 8)
         self.reload(dev, code, "((1)", "(1)", "Error:")
         self.reload(dev, sibling, "(9", "9")
-        self.assertEqual(dev.output.count("change detected"), 7, dev.output)
+        self.assertEqual(dev.output.count("change detected", started), 7, dev.output)
 
         dev.stop()
         self.restart_worker(app)
