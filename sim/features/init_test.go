@@ -113,7 +113,8 @@ func TestInitInTypeScript(t *testing.T) {
 	s.check("flowcli init shop --language typescript && cd shop && npm install && npm test", "... pass 1")
 	s.check("cat >>src/shop.ts <<'END'"+typeScriptMeeting+"END", "")
 	s.follow("flowcli dev", "")
-	s.check(`find ~/.local/share -path '*/checkout/node_modules' -prune -printf '%y %l\n'`, "l .../shop/node_modules") // nothing was installed
+	s.check("cat ~/dev.log", "Running in place with ...node_modules")
+	s.check(`find ~/.local/share -path '*/checkout/node_modules' -prune | wc -l`, "0") // nothing was installed
 	s.check("flowcli run shop.add a=2 b=3", "5")
 	s.followHomePage("TypeScript", "src/shop.ts")
 	s.checkMeeting()
