@@ -13,6 +13,9 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// structlogMessage is the field in which structlog writes the message.
+const structlogMessage = "event"
+
 // field is a member of a structured record. Its value stays JSON, so that numbers keep all their digits.
 type field struct {
 	name  string
@@ -33,7 +36,7 @@ func fromFields(fields []field) *messages.LogMark {
 	m := &messages.LogMark{
 		Level:   take(&fields, levelOf, "level", "severity", "levelname", "log.level"),
 		Time:    take(&fields, timeOf, "time", "timestamp", "ts", "@timestamp"),
-		Message: take(&fields, stringOf, "msg", "event", "message"),
+		Message: take(&fields, stringOf, "msg", structlogMessage, "message"),
 	}
 	if m.Level == "" && m.Time == 0 || m.Message == nil && (m.Level == "" || m.Time == 0) {
 		return nil

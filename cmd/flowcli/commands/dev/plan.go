@@ -147,7 +147,7 @@ func targetOf(passed []string, module, goApp string, table *messages.Project) *m
 	return p
 }
 
-// description tells the user which environment runs the code. It is empty if there is none to choose.
+// description returns a line that says which environment runs the code. It is empty if there is none to choose.
 func (p plan) description(accepted bool) string {
 	switch e := p.environment; {
 	case e.Problem != "":

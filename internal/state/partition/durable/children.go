@@ -113,7 +113,7 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 	if !open || h.Rewind.Count > 0 && child.ID != messages.CallIDFrom(m.Call) { // a rewind reuses request numbers
 		return
 	}
-	var parent *call.Record // a second load would have to decode it
+	var parent *call.Record          // a second load would have to decode it
 	if m.Metrics != nil && !h.Over { // a child that outlives its parent adds nothing to the parent's time
 		parent = calls.Load(ctx, h.Seq)
 		apply.RecordChild(ctx, parent.Call, m.State, m.Metrics)
