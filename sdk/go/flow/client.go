@@ -28,7 +28,7 @@ type Config struct {
 	Transport http.RoundTripper
 	// Trace returns the W3C traceparent of the span in ctx, so that a new call joins the program's trace.
 	// If it is nil or returns "", the call joins the trace of the running call, if there is one.
-	Trace func(ctx context.Context) string
+	Trace func(ctx context.Context) string `json:"-" yaml:"-"`
 }
 
 // A Client sends calls to a network. It fails over between nodes, and a repeated request never creates

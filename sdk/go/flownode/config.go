@@ -78,7 +78,7 @@ type Config struct {
 	// Traces is the URL that receives traces over OTLP. By default, the variables OTEL_* decide.
 	Traces string
 	// Trace lets the calls of [Node.Client] join the program's traces, as flow.Config.Trace does.
-	Trace func(ctx context.Context) string
+	Trace func(ctx context.Context) string `json:"-" yaml:"-"`
 
 	// Logger receives the node's log. If it is nil, slog.Default receives the warnings, the errors, and a few
 	// lines when the node starts and stops.
