@@ -75,7 +75,7 @@ var stages = []stage{
 	{name: "isolation", suite: check, about: "shared calls observe the same as calls that each have a process", after: []string{"binaries"}, programs: []string{"node"},
 		each: `echo python nodejs go`, script: `python3 sdk/conformance/test_isolation.py -v "Isolation.test_$1"`},
 	{name: "tenants", suite: check, about: "a run tag reaches every language, and finds its calls", after: []string{"binaries"}, programs: []string{"node"},
-		script: `python3 sdk/conformance/test_tenants.py -v`},
+		script: `FLOW_BIN=$ROOT/bin python3 sdk/conformance/test_tenants.py -v`},
 	{name: "batches", suite: check, about: "an invalid call fails no other call of its request", after: []string{"binaries"}, programs: []string{"node"},
 		script: `python3 sdk/conformance/test_batches.py -v`},
 	{name: "libraries", suite: check, about: "shared calls with real database, logging and tracing libraries", after: []string{"binaries", "libraries-env", "programs-env", "npm"},
