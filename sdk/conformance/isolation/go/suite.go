@@ -59,7 +59,7 @@ func main() {
 		})
 	}
 	method := func(_ *owner, tx *flow.Tx, r request) (string, error) { return run(tx, r) }
-	flow.Main(
+	handlers := []flow.Handler{
 		flow.ForAll(flow.Around(hooks...)),
 		flow.HandleTask(echo, func(_ context.Context, label string) (string, error) { return label, nil }),
 		flow.HandleTask("probes.crowd", crowd),
@@ -72,7 +72,8 @@ func main() {
 			notes.Set(tx, "owner", marker)
 			return flow.None{}, nil
 		}),
-	)
+	}
+	flow.Main(handlers...)
 }
 
 func crowd(ctx context.Context, visitor string) (object, error) {
