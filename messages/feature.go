@@ -417,6 +417,8 @@ const (
 	LevelKeptCopies = 14
 	// LevelStalls is the first level with snoozes, deadlines, and stalls of calls that are not durable.
 	LevelStalls = 14
+	// LevelStoredNames is the first level with renamed and converted fields, and with schemas of states.
+	LevelStoredNames = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other
 	// repairs and replacements.
 	LevelSerialRepairs = 14

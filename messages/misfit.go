@@ -1,0 +1,7 @@
+package messages
+
+// The values of Failure.Misfit.
+const (
+	MisfitState     = "state"
+	MisfitArguments = "arguments"
+)
