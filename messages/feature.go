@@ -413,6 +413,9 @@ const (
 	LevelChildMetrics = 14
 	// LevelSharedLimits is the first level with limits that functions and steps share.
 	LevelSharedLimits = 14
+	// LevelIndexValues is the first level at which indexes order decimals and times by value and load old
+	// actors, and at which imported actors can exchange unique values.
+	LevelIndexValues = 14
 	// LevelKeptCopies is the first level at which an erasure's receipt names the servers' copies of old data.
 	LevelKeptCopies = 14
 	// LevelStalls is the first level with snoozes, deadlines, and stalls of calls that are not durable.
