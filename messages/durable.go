@@ -16,7 +16,7 @@ const (
 	MaxMailboxKey     = 256                       // bytes of a mailbox key or an actor's ID
 	MaxBusyLimit      = 64                        // concurrency of a key whose new calls join or replace
 	MaxState          = 256 << 10                 // bytes of an actor's state, a checkpoint or an item
-	MaxRequests       = 256                       // requests of a turn or a plain method
+	MaxRequests       = 256                       // requests of a turn, or reminders of a method
 	MaxPatches        = 64                        // names that one round gives to patched
 	MaxRepairs        = 256                       // calls in one request for a repair
 	MaxWaits          = 32                        // awaited requests that a turn reports

@@ -420,6 +420,9 @@ const (
 	LevelKeptCopies = 14
 	// LevelStalls is the first level with snoozes, deadlines, and stalls of calls that are not durable.
 	LevelStalls = 14
+	// LevelMethods is the first level at which the calls of a missing method stall or run on another version.
+	// It also has max_waiting for actors, MaxMethodRequests, and the search for deadlocks of plain methods.
+	LevelMethods = 14
 	// LevelStoredNames is the first level with renamed and converted fields, and with schemas of states.
 	LevelStoredNames = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other

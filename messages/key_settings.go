@@ -6,8 +6,11 @@ import (
 )
 
 // Keyed reports whether a socket has a setting that gives it keyed mailboxes.
-func (s *Socket) Keyed() bool {
-	return s.GetPer() != "" || s.GetKeyConcurrency() != 0 || s.GetKeyRate() != "" || s.GetMaxWaiting() != 0 ||
+func (s *Socket) Keyed() bool { return s.GetMaxWaiting() != 0 || s.schedulesKeys() }
+
+// schedulesKeys reports whether a socket has a setting per key other than max_waiting.
+func (s *Socket) schedulesKeys() bool {
+	return s.GetPer() != "" || s.GetKeyConcurrency() != 0 || s.GetKeyRate() != "" ||
 		s.mergesWhenBusy() || s.GetDebounce() != 0 || s.GetCache() != 0
 }
 
@@ -22,7 +25,7 @@ func (s *Socket) CheckKeySettings(op, subject string) *Error {
 		return invalid("invalid busy policy %q", s.Busy).WithHint("use %s, %s or %s", BusyWait, BusyJoin, BusyReplace)
 	case s.Per != "" && (len(s.Per) > MaxName || slices.Contains(strings.Split(s.Per, "."), "")):
 		return invalid("invalid per setting %.60q", s.Per).WithHint("use an argument's name, or a path such as order.customer")
-	case s.Kind.Method() && (s.Keyed() || s.Ordered):
+	case s.Kind.Method() && (s.schedulesKeys() || s.Ordered):
 		return invalid("an actor's method cannot be ordered or have settings per key").WithHint("each actor already runs its calls one at a time, in order")
 	case !s.Kind.Method() && s.Expire != 0:
 		return invalid("expire applies only to the methods of an actor")

@@ -81,6 +81,7 @@ const (
 	DropIndex  Kind = 46 // a dropped index continues to be deleted; target: its number, value: from which entry
 
 	ResumeStalled Kind = 63 // stalled calls resume if their code has changed; target: from which position, and the processor's ID
+	MissingMethod Kind = 85 // the calls of a missing method stall or resume; target: their socket's number, and from which position
 
 	Limit      Kind = 70 // the pause or rest of a shared limit or key ends; target: the limit's ID, and a slash and the key
 	LimitKeys  Kind = 71 // a new declaration continues to be applied to a limit's keys; target: its ID
