@@ -425,6 +425,9 @@ const (
 	LevelMethods = 14
 	// LevelStoredNames is the first level with renamed and converted fields, and with schemas of states.
 	LevelStoredNames = 14
+	// LevelDirectSteps is the first level at which a new step can skip its mailbox, a claimed step records
+	// its commit, and a child gets another ID if its usual one is in use.
+	LevelDirectSteps = 14
 	// LevelSerialRepairs is the first level at which a running server's manual repair waits for other
 	// repairs and replacements.
 	LevelSerialRepairs = 14

@@ -171,6 +171,9 @@ const (
 	StaleTagIndex     Bug = "stale-tag-index"      // a replaced tag stays in the index
 )
 
+// StaleHead makes the cache keep the previous head of a journal when a cancellation is added.
+const StaleHead Bug = "stale-head"
+
 // ImportOverwrites makes an import replace an actor that was written after its time limit.
 const ImportOverwrites Bug = "import-overwrites"
 
