@@ -19,6 +19,8 @@ const (
 	MaxRequests       = 256                       // requests of a turn, or reminders of a method
 	MaxPatches        = 64                        // names that one round gives to patched
 	MaxRepairs        = 256                       // calls in one request for a repair
+	MaxRepairCodes    = 16                        // releases that one repair selects
+	MaxAccepted       = 1024                      // accepted answers that a turn records
 	MaxWaits          = 32                        // awaited requests that a turn reports
 	MaxTurnInputs     = 256                       // inputs of a turn
 	MaxJournalEntries = 50_000                    // turns, requests and inputs of a round

@@ -409,6 +409,9 @@ const (
 	// LevelAnswerTypes is the first level at which durable calls store the schemas of their events, and the
 	// reasons for discarding answers.
 	LevelAnswerTypes = 14
+	// LevelJournalChecks is the first level at which turns record their accepted answers and the branches of
+	// their patches, and at which a recovery can ask a changed question again.
+	LevelJournalChecks = 14
 	// LevelChildMetrics is the first level at which partitions store the metrics of a durable function's child calls.
 	LevelChildMetrics = 14
 	// LevelSharedLimits is the first level with limits that functions and steps share.
