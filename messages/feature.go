@@ -404,6 +404,8 @@ const (
 
 	// LevelForming is the first level at which a new network serves no client until it has three voters.
 	LevelForming = 14
+	// LevelReads is the first level at which read-only methods can run without the log.
+	LevelReads = 14
 	// LevelRunTags is the first level with run tags, and with tags that a call sets.
 	LevelRunTags = 14
 	// LevelAnswerTypes is the first level at which durable calls store the schemas of their events, and the

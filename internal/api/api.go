@@ -215,7 +215,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	mailboxes, actors := keyed.New(cluster, reader, calls.Blobs)
 	paths.service(messagesconnect.NewMailboxesHandler(mailboxes, options...))
 	paths.service(messagesconnect.NewLimitsHandler(keyed.NewLimits(cluster, reader), options...))
-	paths.service(messagesconnect.NewActorsHandler(actors, options...))
+	paths.service(messagesconnect.NewActorsHandler(actorsHandler{actors, tasks}, options...))
 	durable := journals.New(calls, cluster, reader, waiting, guard)
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))
 	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
@@ -266,6 +266,16 @@ type tasksHandler struct {
 	*listenMethods
 	*bulkMethods
 	*erasureMethods
+}
+
+// actorsHandler serves flow.v1.Actors.
+type actorsHandler struct {
+	*keyed.Actors
+	tasks *tasks.Service
+}
+
+func (h actorsHandler) Read(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
+	return h.tasks.Read(ctx, request)
 }
 
 // objectsHandler serves flow.v1.Objects.

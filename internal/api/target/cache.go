@@ -40,6 +40,7 @@ type function struct {
 	options   int    // see optionsPosition
 	saved     string // the document of a saved workflow
 	class     string // for an actor's method, the processor's ID and the class's name
+	readOnly  bool
 	edition   uint32 // as in Task.edition
 
 	Tables map[string]int32 // as in GetEditionResponse.tables
@@ -47,6 +48,9 @@ type function struct {
 
 // Edition returns the edition of the socket's code. Code without a project table uses edition 1.
 func (s *Socket) Edition() uint32 { return max(s.edition, 1) }
+
+// IsReadOnly reports whether the socket's function is a read-only method.
+func (s *Socket) IsReadOnly() bool { return s.readOnly }
 
 // Lane returns a name that is equal for sockets whose calls must stay in one order.
 func (s *Socket) Lane() string { return cmp.Or(s.class, s.ID) }
@@ -184,6 +188,7 @@ func readFunction(view kv.View, socket *messages.Object) (f function) {
 	if task.GetTask().GetKind().Method() {
 		class, _ := messages.SplitMethod(task.GetTask().GetFunction())
 		f.class = socket.GetSocket().GetProcessor() + "/" + class
+		f.readOnly = task.GetTask().GetKind() == messages.FunctionKind_FUNCTION_READONLY_METHOD
 	}
 	f.Tables = tableParameters(view, task)
 	f.saved = savedTree(processor, socket.GetSocket().GetFunction())

@@ -174,6 +174,12 @@ const (
 // StaleHead makes the cache keep the previous head of a journal when a cancellation is added.
 const StaleHead Bug = "stale-head"
 
+// Bugs in reads of actors.
+const (
+	ReadSkipsIndex  Bug = "read-skips-index" // a read takes its state from a replica without a read index
+	ReadUncommitted Bug = "read-uncommitted" // a read uses the instance of a write that is not committed
+)
+
 // ImportOverwrites makes an import replace an actor that was written after its time limit.
 const ImportOverwrites Bug = "import-overwrites"
 

@@ -214,6 +214,7 @@ var methods = map[string]Rule{
 	actors + "Find":         requires(findActors),
 	actors + "PruneIndexes": onProcessor[*messages.PruneIndexesRequest](EditProcessorCode),
 
+	actors + "Read":    requires(run),
 	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
 	actors + "Watch":   class[*messages.WatchActorRequest](readSocket),
 
