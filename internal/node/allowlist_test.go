@@ -57,7 +57,7 @@ var (
 
 	allowedQueries = strings.Fields("chunks journal map pins")
 	deniedQueries  = strings.Fields(`call canary code list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
-		calls key resolve limits mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data`)
+		calls key resolve limits mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data read`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"
