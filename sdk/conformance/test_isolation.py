@@ -167,7 +167,9 @@ class Run:
 
     def probe(self, markers: list[str]) -> None:
         self.barrier.release(*markers)
-        self.seen.update((message["marker"], message["seen"]) for message in self.barrier.wait(self.calls(markers)))
+        for message in self.barrier.wait(self.calls(markers)):
+            assert any("." in probe for probe in message["seen"]), f"{message['marker']} has started again, so its process has probably crashed"
+            self.seen[message["marker"]] = message["seen"]
 
     def finish(self, markers: list[str]) -> None:
         for call in self.calls(markers).values():

@@ -90,6 +90,8 @@ class Outputs:
     def close(self) -> None:
         """Ends the attempt."""
         with SEND_LOCK:
+            if self.closed:
+                return
             self.closed = True
         self.remove_directory()
         for directory in self.shared:

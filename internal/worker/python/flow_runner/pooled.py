@@ -349,7 +349,6 @@ class PooledRunner(ConcurrentRunner):
                         self.admission.started += 1
                 if call is None:
                     self.busy -= 1
-                done.close_log()
                 del self.running[done.seq]
                 write_all(ANSWERS, frames)
             took, result, changes, frames = ended - started, b"", b"", b""
