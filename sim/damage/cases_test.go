@@ -93,7 +93,7 @@ func allCases(layouts []layout, networks map[layout]*savedNetwork) (all []testCa
 
 // sample returns a case for each pattern, both timings for those of the stores, and a few cases on clusters.
 func sample(all []testCase) (chosen []testCase) {
-	const clusterCases = 10
+	const clusterCases = 8
 	seen, clusters := map[string]bool{}, 0
 	for _, c := range all {
 		key := fmt.Sprint(c.size, c.pattern)

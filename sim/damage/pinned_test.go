@@ -13,8 +13,7 @@ import (
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
-// pinned are the cases that always run. Each fails on a node that has its bug. On real servers, other
-// protections hide ManualRepairsOverlap and MinorityDiverges, so sim/mutations names package tests for them.
+// pinned are the cases that always run. Each fails on a node that has its bug.
 var pinned = []struct {
 	bug  plant.Bug // empty if the case has no planted bug
 	name string
@@ -28,6 +27,8 @@ var pinned = []struct {
 	{plant.OldDamageStops, "3,killed,wal,given,groups/N-N/wal/N-N.wal,flip,call,leader,running,lag", `for the victim and the lagging server to serve`},
 	{plant.VotersUnverified, "3,killed,wal,given,groups/N-N/kind,flip,start,follower+leader,running,restart", `its files had passed a check`},
 	{"", "3,killed,wal,given,groups/N-N/kind,flip,start,follower+leader,running,advice", ""},
+	{plant.ManualRepairsOverlap, "3,killed,wal,given,lock,none,,follower+leader,stopped,repairs", `did not wait for its turn|for the victims to recover`},
+	{plant.MinorityDiverges, "3,killed,wal,given,state,diverge,,follower,stopped,advice", `without a quorum|the undamaged server \w+ has stopped`},
 	{plant.LogEndIgnored, "1,killed,wal,default,groups/N-N/wal/N-N.wal,flip,end,founder,stopped,restart", `acknowledged data is wrong`},
 	{plant.ServesWhileForming, "3,forming,wal,given,groups,remove,,founder,stopped,restart", `for the intact quorum to serve`},
 	{"", "3,killed,wal,given,blobs/held,remove,,follower,running,advice", ""},

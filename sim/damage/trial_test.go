@@ -57,6 +57,8 @@ func runCase(t *testing.T, c testCase, saved *savedNetwork) {
 		s.Env, s.Flags = append(s.Env, "FLOW_TEST_SCRUB_DELAY=1s"), append(s.Flags, "--log-level", "debug")
 	}
 	switch {
+	case c.kind == "diverge":
+		r.divergeWhileAPeerIsAbsent()
 	case c.sequel == "lag":
 		r.damageWhileAPeerLags()
 	case c.timing == "running":
@@ -204,6 +206,8 @@ func (r *trial) runSequel() {
 		r.startAll()
 	case "advice":
 		r.repairAllAtOnce()
+	case "repairs":
+		r.repairWithoutAdvice()
 	}
 }
 

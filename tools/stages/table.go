@@ -57,8 +57,6 @@ var stages = []stage{
 		each: matching(e2eTests, withBrokers), script: e2eTest},
 	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
 		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
-	{name: "damage", suite: check, about: "starts and repairs with every kind of damaged file", after: []string{"e2e-build", "release-env"},
-		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/damage`},
 	// The journey finds the SDK beside the folder of the programs.
 	{name: "portable", suite: check, about: "the node for macOS, on Linux", heavy: true, after: []string{"e2e-build"}, programs: []string{"ps", "lsof"}, script: `
 		export GOGC=400 NEW_BIN=$ROOT/bin/portable/bin
@@ -123,6 +121,9 @@ var stages = []stage{
 	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; cd ../sdk/typescript
 			node node_modules/typescript/bin/tsc -p tests/types; node node_modules/typescript-5/bin/tsc -p tests/types --skipLibCheck`},
+	// This job uses all CPUs, so it comes last, when the others no longer do.
+	{name: "damage", suite: check, about: "starts and repairs with every kind of damaged file", after: []string{"e2e-build", "release-env"},
+		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/damage`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
 		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
