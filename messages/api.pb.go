@@ -1186,7 +1186,10 @@ type RerunRequest struct {
 	SameCode bool `protobuf:"varint,6,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"`
 	// For a durable call, a turn number. The child calls of this turn and all later turns run again.
 	// If 0, the rerun repeats the child call that made the durable call fail.
-	FromTurn      uint32 `protobuf:"varint,7,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
+	FromTurn uint32 `protobuf:"varint,7,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
+	// If true, a durable call reuses an answer only if its question is unchanged. Requires feature
+	// level 14.
+	AskAgain      bool `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1268,6 +1271,13 @@ func (x *RerunRequest) GetFromTurn() uint32 {
 		return x.FromTurn
 	}
 	return 0
+}
+
+func (x *RerunRequest) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
 }
 
 type SteerRequest struct {
@@ -2888,12 +2898,13 @@ type SocketWarning struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
-	// One of `retrying`, `blocked`, `stalled`, `snoozing`, `paused`, `expected` or `node_loss`.
+	// One of `retrying`, `blocked`, `stalled`, `snoozing`, `paused`, `expected`, `node_loss`,
+	// `no_method` or `no_version`.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The problem, as a phrase for people to read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// For `node_loss`, the ID of the call that has lost the most nodes. For `snoozing`, the ID of a
-	// call that has snoozed over 1,000 times.
+	// call that has snoozed over 1,000 times. For `no_version`, the ID of a call that needs the version.
 	Call          string `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3764,7 +3775,9 @@ type Mailbox struct {
 	// Whether the key has its own concurrency or rate.
 	Overridden bool `protobuf:"varint,12,opt,name=overridden,proto3" json:"overridden,omitempty"`
 	// When the cached result expires, in Unix microseconds, or 0 if there is none.
-	CachedUntil   int64 `protobuf:"varint,13,opt,name=cached_until,json=cachedUntil,proto3" json:"cached_until,omitempty"`
+	CachedUntil int64 `protobuf:"varint,13,opt,name=cached_until,json=cachedUntil,proto3" json:"cached_until,omitempty"`
+	// If a stalled call blocks the key, the reason of its stall.
+	Stalled       string `protobuf:"bytes,850,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3888,6 +3901,13 @@ func (x *Mailbox) GetCachedUntil() int64 {
 		return x.CachedUntil
 	}
 	return 0
+}
+
+func (x *Mailbox) GetStalled() string {
+	if x != nil {
+		return x.Stalled
+	}
+	return ""
 }
 
 type UpdateMailboxRequest struct {
@@ -4070,7 +4090,7 @@ type ListActorsResponse struct {
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The number of actors of the class that have state.
 	Total int64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
-	// The class's indexes, by attribute. Only a page of `List` has them.
+	// The class's indexes, by attribute. `Find` returns only its own, and only with `byValue`.
 	Indexes       []*IndexInfo `protobuf:"bytes,4,rep,name=indexes,proto3" json:"indexes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4147,7 +4167,11 @@ type IndexInfo struct {
 	// The number of actors that the build has read.
 	Progress int64 `protobuf:"varint,5,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Whether the current code does not declare the index.
-	Undeclared    bool `protobuf:"varint,6,opt,name=undeclared,proto3" json:"undeclared,omitempty"`
+	Undeclared bool `protobuf:"varint,6,opt,name=undeclared,proto3" json:"undeclared,omitempty"`
+	// `decimal` or `time` if the class declares that type. Otherwise empty.
+	ValueType string `protobuf:"bytes,7,opt,name=value_type,json=valueType,proto3" json:"value_type,omitempty"`
+	// Why lookups fail although the index is built, such as an actor that cannot be loaded.
+	Problem       string `protobuf:"bytes,8,opt,name=problem,proto3" json:"problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4224,6 +4248,20 @@ func (x *IndexInfo) GetUndeclared() bool {
 	return false
 }
 
+func (x *IndexInfo) GetValueType() string {
+	if x != nil {
+		return x.ValueType
+	}
+	return ""
+}
+
+func (x *IndexInfo) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 // Selects actors by an indexed attribute. Each value is the JSON of a number, a string or a boolean.
 // Numbers sort before strings, and booleans count as 0 and 1. An empty field sets no condition.
 type ActorFilter struct {
@@ -4238,7 +4276,12 @@ type ActorFilter struct {
 	// If true, `start` itself is not selected.
 	ExcludeStart bool `protobuf:"varint,5,opt,name=exclude_start,json=excludeStart,proto3" json:"exclude_start,omitempty"`
 	// If true, `stop` itself is selected.
-	IncludeStop   bool `protobuf:"varint,6,opt,name=include_stop,json=includeStop,proto3" json:"include_stop,omitempty"`
+	IncludeStop bool `protobuf:"varint,6,opt,name=include_stop,json=includeStop,proto3" json:"include_stop,omitempty"`
+	// If true, `start` and `stop` are decimals or times. They are compared by value if the class
+	// declares the attribute with that type, and otherwise as text.
+	ByValue bool `protobuf:"varint,7,opt,name=by_value,json=byValue,proto3" json:"by_value,omitempty"`
+	// If true, bounds that are numbers do not select declared decimals that are stored as strings.
+	AsStored      bool `protobuf:"varint,8,opt,name=as_stored,json=asStored,proto3" json:"as_stored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4311,6 +4354,20 @@ func (x *ActorFilter) GetExcludeStart() bool {
 func (x *ActorFilter) GetIncludeStop() bool {
 	if x != nil {
 		return x.IncludeStop
+	}
+	return false
+}
+
+func (x *ActorFilter) GetByValue() bool {
+	if x != nil {
+		return x.ByValue
+	}
+	return false
+}
+
+func (x *ActorFilter) GetAsStored() bool {
+	if x != nil {
+		return x.AsStored
 	}
 	return false
 }
@@ -5121,7 +5178,9 @@ type ReminderInfo struct {
 	// When the call is due, in Unix microseconds.
 	Due int64 `protobuf:"varint,3,opt,name=due,proto3" json:"due,omitempty"`
 	// The interval in milliseconds, or 0 if the reminder does not repeat.
-	Every         int64 `protobuf:"varint,4,opt,name=every,proto3" json:"every,omitempty"`
+	Every int64 `protobuf:"varint,4,opt,name=every,proto3" json:"every,omitempty"`
+	// Why the call cannot run. Empty unless it is stalled.
+	Stalled       string `protobuf:"bytes,850,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5182,6 +5241,13 @@ func (x *ReminderInfo) GetEvery() int64 {
 		return x.Every
 	}
 	return 0
+}
+
+func (x *ReminderInfo) GetStalled() string {
+	if x != nil {
+		return x.Stalled
+	}
+	return ""
 }
 
 type GetJournalRequest struct {
@@ -5325,7 +5391,10 @@ type RewindRequest struct {
 	// If true, only returns the plan. The call is not replayed or changed.
 	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// An idempotency key. A request with the key of the call's latest rewind does not repeat it.
-	Key           string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
+	Key string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
+	// If true, a durable call reuses an answer only if its question is unchanged. Requires feature
+	// level 14.
+	AskAgain      bool `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5409,6 +5478,13 @@ func (x *RewindRequest) GetKey() string {
 	return ""
 }
 
+func (x *RewindRequest) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
 type RewindResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Plan  *RewindPlan            `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
@@ -5481,7 +5557,15 @@ type RepairCallsRequest struct {
 	// If true, only returns what would happen.
 	DryRun bool `protobuf:"varint,8,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// An idempotency key. A resent request reports the calls that it has repaired before as repaired.
-	Key           string `protobuf:"bytes,9,opt,name=key,proto3" json:"key,omitempty"`
+	Key string `protobuf:"bytes,9,opt,name=key,proto3" json:"key,omitempty"`
+	// If true, a durable call reuses an answer only if its question is unchanged. Requires feature
+	// level 14.
+	AskAgain bool `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`
+	// Up to 15 alternatives to `code`. Requires feature level 14.
+	MoreCodes []string `protobuf:"bytes,831,rep,name=more_codes,json=moreCodes,proto3" json:"more_codes,omitempty"`
+	// If true, selects the failed calls that requested `step`, whichever code ran it. `code` must then
+	// be empty. Requires feature level 14.
+	Failed        bool `protobuf:"varint,832,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5577,6 +5661,27 @@ func (x *RepairCallsRequest) GetKey() string {
 		return x.Key
 	}
 	return ""
+}
+
+func (x *RepairCallsRequest) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
+func (x *RepairCallsRequest) GetMoreCodes() []string {
+	if x != nil {
+		return x.MoreCodes
+	}
+	return nil
+}
+
+func (x *RepairCallsRequest) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
 }
 
 type RepairCallsResponse struct {
@@ -6757,8 +6862,11 @@ type SubmitResponse struct {
 	// Whether this request repeats an earlier call that has completed and is no longer stored.
 	Dropped bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// For a rerun, a warning to show to the user. It is set if the original workflow's dead letter
-	// was not removed, or if the saved workflow has changed since the original ran.
-	Warning       string `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`
+	// was not removed, or if the saved workflow has changed since the original ran. For a durable
+	// call, it names the answers that the rerun drops.
+	Warning string `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`
+	// For the rerun of a durable call, up to 16 events whose answers it reuses.
+	ReusedAnswers []string `protobuf:"bytes,830,rep,name=reused_answers,json=reusedAnswers,proto3" json:"reused_answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6833,6 +6941,13 @@ func (x *SubmitResponse) GetWarning() string {
 		return x.Warning
 	}
 	return ""
+}
+
+func (x *SubmitResponse) GetReusedAnswers() []string {
+	if x != nil {
+		return x.ReusedAnswers
+	}
+	return nil
 }
 
 type SubmitBatchRequest struct {
@@ -11929,7 +12044,9 @@ type GetRequest struct {
 	// that write.
 	After *Position `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	// For a socket, whether to set `pinned` in the response. This queries every partition.
-	Pins          bool `protobuf:"varint,240,opt,name=pins,proto3" json:"pins,omitempty"`
+	Pins bool `protobuf:"varint,240,opt,name=pins,proto3" json:"pins,omitempty"`
+	// For a processor, whether Get sets `codeChanges` in the response.
+	CodeChanges   bool `protobuf:"varint,810,opt,name=code_changes,json=codeChanges,proto3" json:"code_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11992,6 +12109,13 @@ func (x *GetRequest) GetPins() bool {
 	return false
 }
 
+func (x *GetRequest) GetCodeChanges() bool {
+	if x != nil {
+		return x.CodeChanges
+	}
+	return false
+}
+
 type ObjectResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Object   *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -12027,7 +12151,12 @@ type ObjectResponse struct {
 	StoppedSchedules int64 `protobuf:"varint,242,opt,name=stopped_schedules,json=stoppedSchedules,proto3" json:"stopped_schedules,omitempty"`
 	// The versions that a processor's external nodes have brought, newest first. Set by Get and
 	// Watch.
-	Versions      []*VersionStatus `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`
+	Versions []*VersionStatus `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`
+	// The nodes that did not confirm a change that removes permissions. They keep allowing what was
+	// removed until they reconnect. Set by Update and Delete.
+	Unconfirmed []string `protobuf:"bytes,790,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	// The warnings about a processor's latest change of code.
+	CodeChanges   []*CodeChange `protobuf:"bytes,810,rep,name=code_changes,json=codeChanges,proto3" json:"code_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12167,6 +12296,20 @@ func (x *ObjectResponse) GetVersions() []*VersionStatus {
 	return nil
 }
 
+func (x *ObjectResponse) GetUnconfirmed() []string {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
+func (x *ObjectResponse) GetCodeChanges() []*CodeChange {
+	if x != nil {
+		return x.CodeChanges
+	}
+	return nil
+}
+
 // One version of a processor's code on external nodes.
 type VersionStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -12297,7 +12440,9 @@ type ListRequest struct {
 	Filter string `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The `position` from the response to an earlier write. If set, this read includes the effect of
 	// that write.
-	After         *Position `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	After *Position `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	// For processors, whether to set `codeChanges` in the response.
+	CodeChanges   bool `protobuf:"varint,810,opt,name=code_changes,json=codeChanges,proto3" json:"code_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12367,6 +12512,13 @@ func (x *ListRequest) GetAfter() *Position {
 	return nil
 }
 
+func (x *ListRequest) GetCodeChanges() bool {
+	if x != nil {
+		return x.CodeChanges
+	}
+	return false
+}
+
 type ListResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Objects []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
@@ -12375,7 +12527,9 @@ type ListResponse struct {
 	// The token for the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The log position at which the objects were read.
-	AsOf          *Position `protobuf:"bytes,4,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	AsOf *Position `protobuf:"bytes,4,opt,name=as_of,json=asOf,proto3" json:"as_of,omitempty"`
+	// The warnings about the latest change of each listed processor's code.
+	CodeChanges   []*CodeChange `protobuf:"bytes,810,rep,name=code_changes,json=codeChanges,proto3" json:"code_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12438,6 +12592,84 @@ func (x *ListResponse) GetAsOf() *Position {
 	return nil
 }
 
+func (x *ListResponse) GetCodeChanges() []*CodeChange {
+	if x != nil {
+		return x.CodeChanges
+	}
+	return nil
+}
+
+// A difference between two versions of a processor's code that can affect stored data.
+type CodeChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The class, function or patch.
+	Subject       string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Remedy        string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeChange) Reset() {
+	*x = CodeChange{}
+	mi := &file_messages_api_proto_msgTypes[146]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeChange) ProtoMessage() {}
+
+func (x *CodeChange) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[146]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeChange.ProtoReflect.Descriptor instead.
+func (*CodeChange) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
+}
+
+func (x *CodeChange) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *CodeChange) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *CodeChange) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *CodeChange) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
 type ControlRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The processor's name or ID.
@@ -12459,7 +12691,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12471,7 +12703,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12484,7 +12716,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -12530,14 +12762,16 @@ type InspectRequest struct {
 	// The name or ID of an existing processor. If set, the method reads that processor's module,
 	// without its code overrides. By default, it reads the latest commit of the processor's branch.
 	// To read another commit or branch, set it in the `processor` field.
-	Of            string `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
+	Of string `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
+	// Sockets for the module's functions. The request fails if the network would refuse their settings.
+	Sockets       []*Object `protobuf:"bytes,810,rep,name=sockets,proto3" json:"sockets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12549,7 +12783,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12562,7 +12796,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -12577,6 +12811,13 @@ func (x *InspectRequest) GetOf() string {
 		return x.Of
 	}
 	return ""
+}
+
+func (x *InspectRequest) GetSockets() []*Object {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
 }
 
 type InspectResponse struct {
@@ -12594,7 +12835,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12606,7 +12847,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12619,7 +12860,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -12672,7 +12913,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12684,7 +12925,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12697,7 +12938,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Project) GetFile() string {
@@ -12762,7 +13003,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12774,7 +13015,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12787,7 +13028,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -12845,7 +13086,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12857,7 +13098,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12870,7 +13111,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -12916,7 +13157,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12928,7 +13169,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12941,7 +13182,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -13028,7 +13269,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13040,7 +13281,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13053,7 +13294,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -13089,7 +13330,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13101,7 +13342,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13114,7 +13355,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -13150,7 +13391,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13162,7 +13403,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13175,7 +13416,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -13225,7 +13466,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13237,7 +13478,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13250,7 +13491,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -13316,7 +13557,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13328,7 +13569,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13341,7 +13582,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -13523,7 +13764,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13535,7 +13776,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13548,7 +13789,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -13656,7 +13897,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13668,7 +13909,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13681,7 +13922,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -13749,7 +13990,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13761,7 +14002,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13774,7 +14015,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -13924,7 +14165,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13936,7 +14177,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13949,7 +14190,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -14020,7 +14261,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14032,7 +14273,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14045,7 +14286,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -14091,7 +14332,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14103,7 +14344,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14116,7 +14357,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 type NetworkInfo struct {
@@ -14172,7 +14413,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14184,7 +14425,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14197,7 +14438,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -14388,7 +14629,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14400,7 +14641,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14413,7 +14654,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -14462,7 +14703,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14474,7 +14715,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14487,7 +14728,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -14556,14 +14797,16 @@ type GroupInfo struct {
 	// microseconds. Otherwise 0.
 	JumpedAt int64 `protobuf:"varint,240,opt,name=jumped_at,json=jumpedAt,proto3" json:"jumped_at,omitempty"`
 	// The names of running nodes whose replicas have a different state than the leader's.
-	Mismatched    []string `protobuf:"bytes,700,rep,name=mismatched,proto3" json:"mismatched,omitempty"`
+	Mismatched []string `protobuf:"bytes,700,rep,name=mismatched,proto3" json:"mismatched,omitempty"`
+	// How close a partition is to its limits. It is absent if that is not known.
+	Load          *GroupLoad `protobuf:"bytes,780,opt,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14575,7 +14818,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14588,7 +14831,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -14703,6 +14946,86 @@ func (x *GroupInfo) GetMismatched() []string {
 	return nil
 }
 
+func (x *GroupInfo) GetLoad() *GroupLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+// The load of one replica of a partition. Rates are averages over the last minute.
+type GroupLoad struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The fraction of the time that the replica spent applying log entries, from 0 to 1.
+	ApplyBusy float64 `protobuf:"fixed64,1,opt,name=apply_busy,json=applyBusy,proto3" json:"apply_busy,omitempty"`
+	// The estimated size of the state on disk, in bytes.
+	StateBytes uint64 `protobuf:"varint,2,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
+	// The bytes that are added to the log per second.
+	LogRate uint64 `protobuf:"varint,3,opt,name=log_rate,json=logRate,proto3" json:"log_rate,omitempty"`
+	// The bytes by which the log can grow while the state is copied to another server.
+	LogCapacity   uint64 `protobuf:"varint,4,opt,name=log_capacity,json=logCapacity,proto3" json:"log_capacity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupLoad) Reset() {
+	*x = GroupLoad{}
+	mi := &file_messages_api_proto_msgTypes[169]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupLoad) ProtoMessage() {}
+
+func (x *GroupLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[169]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
+func (*GroupLoad) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
+}
+
+func (x *GroupLoad) GetApplyBusy() float64 {
+	if x != nil {
+		return x.ApplyBusy
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetStateBytes() uint64 {
+	if x != nil {
+		return x.StateBytes
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetLogRate() uint64 {
+	if x != nil {
+		return x.LogRate
+	}
+	return 0
+}
+
+func (x *GroupLoad) GetLogCapacity() uint64 {
+	if x != nil {
+		return x.LogCapacity
+	}
+	return 0
+}
+
 type ExplainRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call's ID.
@@ -14713,7 +15036,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14725,7 +15048,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14738,7 +15061,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -14800,7 +15123,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14812,7 +15135,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14825,7 +15148,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Explanation) GetId() string {
@@ -14985,7 +15308,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14997,7 +15320,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15010,7 +15333,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -15072,7 +15395,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15084,7 +15407,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15097,7 +15420,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Notice) GetChannel() string {
@@ -15212,7 +15535,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15224,7 +15547,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15237,7 +15560,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -15271,7 +15594,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15283,7 +15606,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15296,7 +15619,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -15325,7 +15648,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15337,7 +15660,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15350,7 +15673,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -15399,7 +15722,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15411,7 +15734,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15424,7 +15747,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -15492,7 +15815,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15504,7 +15827,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15517,7 +15840,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -15567,7 +15890,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15579,7 +15902,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15592,7 +15915,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -15652,7 +15975,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15664,7 +15987,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15677,7 +16000,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -15714,7 +16037,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15726,7 +16049,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15739,7 +16062,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -15766,7 +16089,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15778,7 +16101,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15791,7 +16114,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -15829,7 +16152,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15841,7 +16164,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15854,7 +16177,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -15916,7 +16239,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15928,7 +16251,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15941,7 +16264,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -15995,7 +16318,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16007,7 +16330,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16020,7 +16343,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -16072,7 +16395,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16084,7 +16407,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16097,7 +16420,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -16172,14 +16495,17 @@ type ImportRequest struct {
 	// The addresses of uploaded blobs. A state names one as `blobs/HASH`. A dry run needs none.
 	Uploads []string `protobuf:"bytes,6,rep,name=uploads,proto3" json:"uploads,omitempty"`
 	// Up to 32 letters and digits. Requests with the same value share one audit record.
-	ImportId      string `protobuf:"bytes,7,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	ImportId string `protobuf:"bytes,7,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	// If true, the actors are written in one step, so they can exchange unique values. Together they
+	// can have up to 1 MiB. Ignored in a dry run, and below feature level 14.
+	Together      bool `protobuf:"varint,8,opt,name=together,proto3" json:"together,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16191,7 +16517,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16204,7 +16530,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -16256,6 +16582,13 @@ func (x *ImportRequest) GetImportId() string {
 	return ""
 }
 
+func (x *ImportRequest) GetTogether() bool {
+	if x != nil {
+		return x.Together
+	}
+	return false
+}
+
 type ImportedActor struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	ActorId string                 `protobuf:"bytes,1,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
@@ -16278,7 +16611,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16290,7 +16623,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16303,7 +16636,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -16360,14 +16693,18 @@ type ImportResponse struct {
 	// One result for each actor of the request.
 	Results []*ImportResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// When the network's latest erasure started, in Unix microseconds, or 0 if there was none.
-	LastErasure   int64 `protobuf:"varint,2,opt,name=last_erasure,json=lastErasure,proto3" json:"last_erasure,omitempty"`
+	LastErasure int64 `protobuf:"varint,2,opt,name=last_erasure,json=lastErasure,proto3" json:"last_erasure,omitempty"`
+	// The JSON Schema of the class's state, if the request has no actors. Empty if it is unknown.
+	StateSchema string `protobuf:"bytes,3,opt,name=state_schema,json=stateSchema,proto3" json:"state_schema,omitempty"`
+	// With `stateSchema`, the `app` of the class's processor. Go spells times differently than Python.
+	App           string `protobuf:"bytes,4,opt,name=app,proto3" json:"app,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16379,7 +16716,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16392,7 +16729,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -16409,6 +16746,20 @@ func (x *ImportResponse) GetLastErasure() int64 {
 	return 0
 }
 
+func (x *ImportResponse) GetStateSchema() string {
+	if x != nil {
+		return x.StateSchema
+	}
+	return ""
+}
+
+func (x *ImportResponse) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
 type BackupKeptRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the backup started, in Unix microseconds, as recorded in the first line of the backup.
@@ -16419,7 +16770,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16431,7 +16782,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16444,7 +16795,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -16462,7 +16813,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16474,7 +16825,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16487,7 +16838,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 type ResumeRequest struct {
@@ -16498,7 +16849,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16510,7 +16861,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16523,7 +16874,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 type FinishUpgradeRequest struct {
@@ -16534,7 +16885,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16546,7 +16897,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16559,7 +16910,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 type LoginRequest struct {
@@ -16582,7 +16933,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16594,7 +16945,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16607,7 +16958,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -16660,7 +17011,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16672,7 +17023,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16685,7 +17036,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -16701,7 +17052,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16713,7 +17064,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16726,7 +17077,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -16756,7 +17107,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16768,7 +17119,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16781,7 +17132,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -16815,7 +17166,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16827,7 +17178,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16840,7 +17191,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Credential) GetToken() string {
@@ -16879,7 +17230,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16891,7 +17242,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16904,7 +17255,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 type Identity struct {
@@ -16931,7 +17282,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16943,7 +17294,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16956,7 +17307,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Identity) GetUser() string {
@@ -17029,7 +17380,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17041,7 +17392,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17054,7 +17405,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -17090,7 +17441,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17102,7 +17453,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17115,7 +17466,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -17162,7 +17513,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17174,7 +17525,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17187,7 +17538,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -17255,7 +17606,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17267,7 +17618,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17280,7 +17631,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -17344,7 +17695,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17356,7 +17707,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17369,7 +17720,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -17397,7 +17748,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17409,7 +17760,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17422,7 +17773,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -17451,7 +17802,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17463,7 +17814,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17476,7 +17827,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -17501,7 +17852,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17513,7 +17864,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17526,7 +17877,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -17551,7 +17902,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17563,7 +17914,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17576,7 +17927,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -17636,7 +17987,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17648,7 +17999,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17661,7 +18012,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -17705,7 +18056,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17717,7 +18068,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17730,7 +18081,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -17767,7 +18118,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17779,7 +18130,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17792,7 +18143,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -17848,7 +18199,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17860,7 +18211,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17873,7 +18224,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -17898,7 +18249,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17910,7 +18261,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17923,7 +18274,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 type RotateResponse struct {
@@ -17938,7 +18289,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17950,7 +18301,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17963,7 +18314,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -17990,7 +18341,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18002,7 +18353,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18015,7 +18366,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -18037,7 +18388,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18049,7 +18400,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18062,7 +18413,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -18091,7 +18442,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18103,7 +18454,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18116,7 +18467,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -18142,7 +18493,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18154,7 +18505,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18167,7 +18518,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -18189,7 +18540,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18201,7 +18552,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18214,7 +18565,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -18241,7 +18592,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18253,7 +18604,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18266,7 +18617,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -18298,7 +18649,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18310,7 +18661,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18323,7 +18674,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -18413,7 +18764,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18425,7 +18776,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18438,7 +18789,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -18581,7 +18932,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18593,7 +18944,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18606,7 +18957,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *StuckCall) GetId() string {
@@ -18643,7 +18994,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18655,7 +19006,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18668,7 +19019,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -18702,7 +19053,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18714,7 +19065,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18727,7 +19078,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -18766,7 +19117,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18778,7 +19129,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18791,7 +19142,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -18813,7 +19164,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18825,7 +19176,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18838,7 +19189,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -18898,7 +19249,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18910,7 +19261,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18923,7 +19274,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -18989,7 +19340,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19001,7 +19352,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19014,7 +19365,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -19051,7 +19402,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19063,7 +19414,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19076,7 +19427,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -19114,7 +19465,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19126,7 +19477,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19139,7 +19490,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -19190,7 +19541,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19202,7 +19553,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19215,7 +19566,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -19286,14 +19637,16 @@ type ComposePlan struct {
 	// The log position of the change. Set by Apply.
 	Position *Position `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
 	// Whether the change is durable but has not yet taken effect everywhere. Set by Apply.
-	Pending       bool `protobuf:"varint,6,opt,name=pending,proto3" json:"pending,omitempty"`
+	Pending bool `protobuf:"varint,6,opt,name=pending,proto3" json:"pending,omitempty"`
+	// Like ObjectResponse.unconfirmed. Set by Apply.
+	Unconfirmed   []string `protobuf:"bytes,790,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19305,7 +19658,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19318,7 +19671,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -19363,6 +19716,13 @@ func (x *ComposePlan) GetPending() bool {
 	return false
 }
 
+func (x *ComposePlan) GetUnconfirmed() []string {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
 type ComposeChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of `add`, `change`, `remove` or `left`. `left` means that the document no longer lists the
@@ -19386,7 +19746,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19398,7 +19758,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19411,7 +19771,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -19484,7 +19844,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19496,7 +19856,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19509,7 +19869,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -19545,7 +19905,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19557,7 +19917,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19570,7 +19930,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -19601,7 +19961,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19613,7 +19973,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19626,7 +19986,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -19658,7 +20018,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19670,7 +20030,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19683,7 +20043,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 type DescribeResponse struct {
@@ -19695,7 +20055,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19707,7 +20067,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19720,7 +20080,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -19742,7 +20102,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19754,7 +20114,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19767,7 +20127,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *TableInfo) GetName() string {
@@ -19806,7 +20166,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19818,7 +20178,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19831,7 +20191,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -19872,7 +20232,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19884,7 +20244,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19897,7 +20257,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -19920,7 +20280,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19932,7 +20292,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19945,7 +20305,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -19983,7 +20343,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19995,7 +20355,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20008,7 +20368,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -20054,7 +20414,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20066,7 +20426,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20079,7 +20439,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -20146,7 +20506,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20158,7 +20518,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20171,7 +20531,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 type ListFlowsResponse struct {
@@ -20185,7 +20545,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20197,7 +20557,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20210,7 +20570,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -20245,7 +20605,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20257,7 +20617,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20270,7 +20630,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -20321,7 +20681,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20333,7 +20693,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20346,7 +20706,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -20373,7 +20733,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20385,7 +20745,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20398,7 +20758,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -20418,7 +20778,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20430,7 +20790,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20443,7 +20803,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -20466,7 +20826,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20478,7 +20838,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20491,7 +20851,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Commit) GetHash() string {
@@ -20539,7 +20899,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20551,7 +20911,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20564,7 +20924,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -20605,7 +20965,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20617,7 +20977,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20630,7 +20990,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -20656,7 +21016,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20668,7 +21028,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20681,7 +21041,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -20722,7 +21082,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20734,7 +21094,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20747,7 +21107,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{255}
+	return file_messages_api_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -20765,7 +21125,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20777,7 +21137,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20790,7 +21150,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{256}
+	return file_messages_api_proto_rawDescGZIP(), []int{258}
 }
 
 type ListRepositoriesResponse struct {
@@ -20803,7 +21163,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20815,7 +21175,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20828,7 +21188,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{257}
+	return file_messages_api_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -20848,7 +21208,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20860,7 +21220,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20873,7 +21233,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{258}
+	return file_messages_api_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -20891,7 +21251,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20903,7 +21263,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20916,7 +21276,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{259}
+	return file_messages_api_proto_rawDescGZIP(), []int{261}
 }
 
 type ListVersionsRequest struct {
@@ -20930,7 +21290,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[260]
+	mi := &file_messages_api_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20942,7 +21302,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[260]
+	mi := &file_messages_api_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20955,7 +21315,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{260}
+	return file_messages_api_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -20982,7 +21342,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[261]
+	mi := &file_messages_api_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20994,7 +21354,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[261]
+	mi := &file_messages_api_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21007,7 +21367,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{261}
+	return file_messages_api_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -21028,7 +21388,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[262]
+	mi := &file_messages_api_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21040,7 +21400,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[262]
+	mi := &file_messages_api_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21053,7 +21413,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{262}
+	return file_messages_api_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -21084,7 +21444,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[263]
+	mi := &file_messages_api_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21096,7 +21456,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[263]
+	mi := &file_messages_api_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21109,7 +21469,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{263}
+	return file_messages_api_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -21143,7 +21503,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[264]
+	mi := &file_messages_api_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21155,7 +21515,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[264]
+	mi := &file_messages_api_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21168,7 +21528,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{264}
+	return file_messages_api_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -21188,7 +21548,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[265]
+	mi := &file_messages_api_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21200,7 +21560,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[265]
+	mi := &file_messages_api_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21213,7 +21573,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{265}
+	return file_messages_api_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -21240,7 +21600,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[266]
+	mi := &file_messages_api_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21252,7 +21612,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[266]
+	mi := &file_messages_api_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21265,7 +21625,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{266}
+	return file_messages_api_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -21306,7 +21666,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[267]
+	mi := &file_messages_api_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21318,7 +21678,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[267]
+	mi := &file_messages_api_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21331,7 +21691,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{267}
+	return file_messages_api_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -21425,7 +21785,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21437,7 +21797,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21450,7 +21810,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{268}
+	return file_messages_api_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *BlobShare) GetName() string {
@@ -21572,7 +21932,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"ListMember\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x16\n" +
-	"\x06result\x18\x02 \x01(\tR\x06result\"\xb6\x01\n" +
+	"\x06result\x18\x02 \x01(\tR\x06result\"\xd4\x01\n" +
 	"\fRerunRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x17\n" +
@@ -21580,7 +21940,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x03key\x18\x04 \x01(\tR\x03key\x12\x14\n" +
 	"\x05owner\x18\x05 \x01(\tR\x05owner\x12\x1b\n" +
 	"\tsame_code\x18\x06 \x01(\bR\bsameCode\x12\x1b\n" +
-	"\tfrom_turn\x18\a \x01(\rR\bfromTurnB\a\n" +
+	"\tfrom_turn\x18\a \x01(\rR\bfromTurn\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgainB\a\n" +
 	"\x05_data\"4\n" +
 	"\fSteerRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
@@ -21794,7 +22155,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04_key\"o\n" +
 	"\x15ListMailboxesResponse\x12.\n" +
 	"\tmailboxes\x18\x01 \x03(\v2\x10.flow.v1.MailboxR\tmailboxes\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xd0\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xeb\x02\n" +
 	"\aMailbox\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12\x18\n" +
@@ -21811,7 +22172,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"overridden\x18\f \x01(\bR\n" +
 	"overridden\x12!\n" +
-	"\fcached_until\x18\r \x01(\x03R\vcachedUntil\"\xd7\x01\n" +
+	"\fcached_until\x18\r \x01(\x03R\vcachedUntil\x12\x19\n" +
+	"\astalled\x18\xd2\x06 \x01(\tR\astalled\"\xd7\x01\n" +
 	"\x14UpdateMailboxRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -21833,7 +22195,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06actors\x18\x01 \x03(\v2\x12.flow.v1.ActorInfoR\x06actors\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
 	"\x05total\x18\x03 \x01(\x03R\x05total\x12,\n" +
-	"\aindexes\x18\x04 \x03(\v2\x12.flow.v1.IndexInfoR\aindexes\"\xbe\x01\n" +
+	"\aindexes\x18\x04 \x03(\v2\x12.flow.v1.IndexInfoR\aindexes\"\xf7\x01\n" +
 	"\tIndexInfo\x12\x1c\n" +
 	"\tattribute\x18\x01 \x01(\tR\tattribute\x12\x16\n" +
 	"\x06unique\x18\x02 \x01(\bR\x06unique\x12#\n" +
@@ -21842,14 +22204,19 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bprogress\x18\x05 \x01(\x03R\bprogress\x12\x1e\n" +
 	"\n" +
 	"undeclared\x18\x06 \x01(\bR\n" +
-	"undeclared\"\xb5\x01\n" +
+	"undeclared\x12\x1d\n" +
+	"\n" +
+	"value_type\x18\a \x01(\tR\tvalueType\x12\x18\n" +
+	"\aproblem\x18\b \x01(\tR\aproblem\"\xed\x01\n" +
 	"\vActorFilter\x12\x1c\n" +
 	"\tattribute\x18\x01 \x01(\tR\tattribute\x12\x16\n" +
 	"\x06equals\x18\x02 \x01(\tR\x06equals\x12\x14\n" +
 	"\x05start\x18\x03 \x01(\tR\x05start\x12\x12\n" +
 	"\x04stop\x18\x04 \x01(\tR\x04stop\x12#\n" +
 	"\rexclude_start\x18\x05 \x01(\bR\fexcludeStart\x12!\n" +
-	"\finclude_stop\x18\x06 \x01(\bR\vincludeStop\"\xd8\x01\n" +
+	"\finclude_stop\x18\x06 \x01(\bR\vincludeStop\x12\x19\n" +
+	"\bby_value\x18\a \x01(\bR\abyValue\x12\x1b\n" +
+	"\tas_stored\x18\b \x01(\bR\basStored\"\xd8\x01\n" +
 	"\x11FindActorsRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12*\n" +
 	"\x05where\x18\x02 \x01(\v2\x14.flow.v1.ActorFilterR\x05where\x12\x12\n" +
@@ -21914,12 +22281,13 @@ const file_messages_api_proto_rawDesc = "" +
 	" \x03(\v2\x15.flow.v1.ReminderInfoR\treminders\x12$\n" +
 	"\x04maps\x18\v \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\x1f\n" +
 	"\vindex_value\x18\f \x01(\tR\n" +
-	"indexValue\"b\n" +
+	"indexValue\"}\n" +
 	"\fReminderInfo\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x10\n" +
 	"\x03due\x18\x03 \x01(\x03R\x03due\x12\x14\n" +
-	"\x05every\x18\x04 \x01(\x03R\x05every\"T\n" +
+	"\x05every\x18\x04 \x01(\x03R\x05every\x12\x19\n" +
+	"\astalled\x18\xd2\x06 \x01(\tR\astalled\"T\n" +
 	"\x11GetJournalRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_turn\x18\x02 \x01(\rR\bfromTurn\x12\x12\n" +
@@ -21927,7 +22295,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0eUpgradeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
-	"\atimeout\x18\x03 \x01(\x03R\atimeout\"\xb1\x01\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\"\xcf\x01\n" +
 	"\rRewindRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
@@ -21935,10 +22303,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12!\n" +
 	"\fskip_current\x18\x05 \x01(\bR\vskipCurrent\x12\x17\n" +
 	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x10\n" +
-	"\x03key\x18\a \x01(\tR\x03key\"e\n" +
+	"\x03key\x18\a \x01(\tR\x03key\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain\"e\n" +
 	"\x0eRewindResponse\x12'\n" +
 	"\x04plan\x18\x01 \x01(\v2\x13.flow.v1.RewindPlanR\x04plan\x12*\n" +
-	"\ajournal\x18\x02 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xea\x01\n" +
+	"\ajournal\x18\x02 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xc1\x02\n" +
 	"\x12RepairCallsRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
@@ -21948,7 +22317,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04from\x18\x06 \x01(\tR\x04from\x12+\n" +
 	"\x11allow_compensated\x18\a \x01(\bR\x10allowCompensated\x12\x17\n" +
 	"\adry_run\x18\b \x01(\bR\x06dryRun\x12\x10\n" +
-	"\x03key\x18\t \x01(\tR\x03key\"B\n" +
+	"\x03key\x18\t \x01(\tR\x03key\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain\x12\x1e\n" +
+	"\n" +
+	"more_codes\x18\xbf\x06 \x03(\tR\tmoreCodes\x12\x17\n" +
+	"\x06failed\x18\xc0\x06 \x01(\bR\x06failed\"B\n" +
 	"\x13RepairCallsResponse\x12+\n" +
 	"\x05calls\x18\x01 \x03(\v2\x15.flow.v1.RepairedCallR\x05calls\"\xaf\x05\n" +
 	"\aJournal\x12%\n" +
@@ -22064,14 +22437,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"NamedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_data\"\xb7\x01\n" +
+	"\x05_data\"\xdf\x01\n" +
 	"\x0eSubmitResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
 	"\adropped\x18\x05 \x01(\bR\adropped\x12\x18\n" +
-	"\awarning\x18\x06 \x01(\tR\awarning\"\xc7\x03\n" +
+	"\awarning\x18\x06 \x01(\tR\awarning\x12&\n" +
+	"\x0ereused_answers\x18\xbe\x06 \x03(\tR\rreusedAnswers\"\xc7\x03\n" +
 	"\x12SubmitBatchRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04data\x18\x02 \x03(\tR\x04data\x12\x0e\n" +
@@ -22498,13 +22872,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x1b\n" +
-	"\tnew_owner\x18\x04 \x01(\tR\bnewOwner\"\x81\x01\n" +
+	"\tnew_owner\x18\x04 \x01(\tR\bnewOwner\"\xa5\x01\n" +
 	"\n" +
 	"GetRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\x12\x13\n" +
-	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\xc4\x04\n" +
+	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\x12\"\n" +
+	"\fcode_changes\x18\xaa\x06 \x01(\bR\vcodeChanges\"\xa0\x05\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -22521,7 +22896,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\x124\n" +
 	"\x15transferred_schedules\x18\xf1\x01 \x01(\x03R\x14transferredSchedules\x12,\n" +
 	"\x11stopped_schedules\x18\xf2\x01 \x01(\x03R\x10stoppedSchedules\x123\n" +
-	"\bversions\x18\x90\x03 \x03(\v2\x16.flow.v1.VersionStatusR\bversions\"\xe9\x01\n" +
+	"\bversions\x18\x90\x03 \x03(\v2\x16.flow.v1.VersionStatusR\bversions\x12!\n" +
+	"\vunconfirmed\x18\x96\x06 \x03(\tR\vunconfirmed\x127\n" +
+	"\fcode_changes\x18\xaa\x06 \x03(\v2\x13.flow.v1.CodeChangeR\vcodeChanges\"\xe9\x01\n" +
 	"\rVersionStatus\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -22531,29 +22908,38 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06pinned\x18\x06 \x01(\x03R\x06pinned\x12\x18\n" +
 	"\astalled\x18\a \x01(\x03R\astalled\x12\x18\n" +
 	"\aarrived\x18\b \x01(\x03R\aarrived\x12\x18\n" +
-	"\awarning\x18\t \x01(\tR\awarning\"\xa4\x01\n" +
+	"\awarning\x18\t \x01(\tR\awarning\"\xc8\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x16\n" +
 	"\x06filter\x18\x04 \x01(\tR\x06filter\x12'\n" +
-	"\x05after\x18\x05 \x01(\v2\x11.flow.v1.PositionR\x05after\"\x9f\x01\n" +
+	"\x05after\x18\x05 \x01(\v2\x11.flow.v1.PositionR\x05after\x12\"\n" +
+	"\fcode_changes\x18\xaa\x06 \x01(\bR\vcodeChanges\"\xd8\x01\n" +
 	"\fListResponse\x12)\n" +
 	"\aobjects\x18\x01 \x03(\v2\x0f.flow.v1.ObjectR\aobjects\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
-	"\x05as_of\x18\x04 \x01(\v2\x11.flow.v1.PositionR\x04asOf\"\xa8\x01\n" +
+	"\x05as_of\x18\x04 \x01(\v2\x11.flow.v1.PositionR\x04asOf\x127\n" +
+	"\fcode_changes\x18\xaa\x06 \x03(\v2\x13.flow.v1.CodeChangeR\vcodeChanges\"v\n" +
+	"\n" +
+	"CodeChange\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06remedy\x18\x04 \x01(\tR\x06remedy\"\xa8\x01\n" +
 	"\x0eControlRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12 \n" +
 	"\vskip_canary\x18\xd2\x01 \x01(\bR\n" +
 	"skipCanary\x12(\n" +
-	"\x0ffollow_settings\x18\xd3\x01 \x01(\bR\x0efollowSettings\"R\n" +
+	"\x0ffollow_settings\x18\xd3\x01 \x01(\bR\x0efollowSettings\"~\n" +
 	"\x0eInspectRequest\x120\n" +
 	"\tprocessor\x18\x01 \x01(\v2\x12.flow.v1.ProcessorR\tprocessor\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\tR\x02of\"\xa9\x01\n" +
+	"\x02of\x18\x02 \x01(\tR\x02of\x12*\n" +
+	"\asockets\x18\xaa\x06 \x03(\v2\x0f.flow.v1.ObjectR\asockets\"\xa9\x01\n" +
 	"\x0fInspectResponse\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12/\n" +
 	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12*\n" +
@@ -22732,7 +23118,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06parked\x18\x03 \x01(\bR\x06parked\x12\x1a\n" +
 	"\bobstacle\x18\x04 \x01(\tR\bobstacle\x12\x16\n" +
-	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xcf\x03\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xf8\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -22752,7 +23138,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tjumped_at\x18\xf0\x01 \x01(\x03R\bjumpedAt\x12\x1f\n" +
 	"\n" +
 	"mismatched\x18\xbc\x05 \x03(\tR\n" +
-	"mismatched\" \n" +
+	"mismatched\x12'\n" +
+	"\x04load\x18\x8c\x06 \x01(\v2\x12.flow.v1.GroupLoadR\x04load\"\x89\x01\n" +
+	"\tGroupLoad\x12\x1d\n" +
+	"\n" +
+	"apply_busy\x18\x01 \x01(\x01R\tapplyBusy\x12\x1f\n" +
+	"\vstate_bytes\x18\x02 \x01(\x04R\n" +
+	"stateBytes\x12\x19\n" +
+	"\blog_rate\x18\x03 \x01(\x04R\alogRate\x12!\n" +
+	"\flog_capacity\x18\x04 \x01(\x04R\vlogCapacity\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xfd\x03\n" +
 	"\vExplanation\x12\x0e\n" +
@@ -22871,7 +23265,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05blobs\x18\x06 \x01(\x04R\x05blobs\x12\x1d\n" +
 	"\n" +
 	"lost_blobs\x18\a \x03(\tR\tlostBlobs\x12\x1c\n" +
-	"\tunmatched\x18\b \x03(\tR\tunmatched\"\xf5\x01\n" +
+	"\tunmatched\x18\b \x03(\tR\tunmatched\"\x91\x02\n" +
 	"\rImportRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.flow.v1.ImportedActorR\x06actors\x12#\n" +
@@ -22879,7 +23273,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12)\n" +
 	"\x10reminder_methods\x18\x05 \x03(\tR\x0freminderMethods\x12\x18\n" +
 	"\auploads\x18\x06 \x03(\tR\auploads\x12\x1b\n" +
-	"\timport_id\x18\a \x01(\tR\bimportId\"\xf2\x01\n" +
+	"\timport_id\x18\a \x01(\tR\bimportId\x12\x1a\n" +
+	"\btogether\x18\b \x01(\bR\btogether\"\xf2\x01\n" +
 	"\rImportedActor\x12\x19\n" +
 	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x123\n" +
@@ -22890,10 +23285,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"generation\x18\x06 \x01(\x04R\n" +
 	"generation\x12\x1f\n" +
 	"\vmaps_digest\x18\a \x01(\fR\n" +
-	"mapsDigest\"d\n" +
+	"mapsDigest\"\x99\x01\n" +
 	"\x0eImportResponse\x12/\n" +
 	"\aresults\x18\x01 \x03(\v2\x15.flow.v1.ImportResultR\aresults\x12!\n" +
-	"\flast_erasure\x18\x02 \x01(\x03R\vlastErasure\")\n" +
+	"\flast_erasure\x18\x02 \x01(\x03R\vlastErasure\x12!\n" +
+	"\fstate_schema\x18\x03 \x01(\tR\vstateSchema\x12\x10\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app\")\n" +
 	"\x11BackupKeptRequest\x12\x14\n" +
 	"\x05began\x18\x01 \x01(\x03R\x05began\"\x0e\n" +
 	"\fPauseRequest\"\x0f\n" +
@@ -23093,14 +23490,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04seen\x18\x05 \x03(\v2\r.flow.v1.SeenR\x04seen\x12\x14\n" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05quick\x18\a \x01(\bR\x05quick\x12\x12\n" +
-	"\x04read\x18\b \x01(\tR\x04read\"\xda\x01\n" +
+	"\x04read\x18\b \x01(\tR\x04read\"\xfd\x01\n" +
 	"\vComposePlan\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x120\n" +
 	"\achanges\x18\x02 \x03(\v2\x16.flow.v1.ComposeChangeR\achanges\x12\x1a\n" +
 	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12\x18\n" +
 	"\ainverse\x18\x04 \x01(\tR\ainverse\x12-\n" +
 	"\bposition\x18\x05 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\apending\x18\x06 \x01(\bR\apending\"\xf9\x01\n" +
+	"\apending\x18\x06 \x01(\bR\apending\x12!\n" +
+	"\vunconfirmed\x18\x96\x06 \x03(\tR\vunconfirmed\"\xf9\x01\n" +
 	"\rComposeChange\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
@@ -23359,12 +23757,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06Limits\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListLimitsRequest\x1a\x1b.flow.v1.ListLimitsResponse\x12:\n" +
 	"\x06Update\x12\x1b.flow.v1.UpdateLimitRequest\x1a\x13.flow.v1.LimitUsage\x12B\n" +
-	"\x05Prune\x12\x1b.flow.v1.PruneLimitsRequest\x1a\x1c.flow.v1.PruneLimitsResponse2\xf4\x03\n" +
+	"\x05Prune\x12\x1b.flow.v1.PruneLimitsRequest\x1a\x1c.flow.v1.PruneLimitsResponse2\xa4\x04\n" +
 	"\x06Actors\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12?\n" +
 	"\x04Find\x12\x1a.flow.v1.FindActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12K\n" +
 	"\fPruneIndexes\x12\x1c.flow.v1.PruneIndexesRequest\x1a\x1d.flow.v1.PruneIndexesResponse\x123\n" +
-	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x124\n" +
+	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x12.\n" +
+	"\x04Read\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x124\n" +
 	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
 	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
 	"\x03Set\x12\x18.flow.v1.SetActorRequest\x1a\x12.flow.v1.ActorInfo\x129\n" +
@@ -23407,7 +23806,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 282)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 284)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -23556,194 +23955,196 @@ var file_messages_api_proto_goTypes = []any{
 	(*VersionStatus)(nil),               // 144: flow.v1.VersionStatus
 	(*ListRequest)(nil),                 // 145: flow.v1.ListRequest
 	(*ListResponse)(nil),                // 146: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 147: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 148: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 149: flow.v1.InspectResponse
-	(*Project)(nil),                     // 150: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 151: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 152: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 153: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 154: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 155: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 156: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 157: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 158: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 159: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 160: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 161: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 162: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 163: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 164: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 165: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 166: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 167: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 168: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 169: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 170: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 171: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 172: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 173: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 174: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 175: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 176: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 177: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 178: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 179: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 180: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 181: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 182: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 183: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 184: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 185: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 186: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 187: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 188: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 189: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 190: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 191: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 192: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 193: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 194: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 195: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 196: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 197: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 198: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 199: flow.v1.Identity
-	(*CanRequest)(nil),                  // 200: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 201: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 202: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 203: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 204: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 205: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 206: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 207: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 208: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 209: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 210: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 211: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 212: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 213: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 214: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 215: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 216: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 217: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 218: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 219: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 220: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 221: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 222: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 223: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 224: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 225: flow.v1.History
-	(*GetRatesRequest)(nil),             // 226: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 227: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 228: flow.v1.Minute
-	(*ExportRequest)(nil),               // 229: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 230: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 231: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 232: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 233: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 234: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 235: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 236: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 237: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 238: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 239: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 240: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 241: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 242: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 243: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 244: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 245: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 246: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 247: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 248: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 249: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 250: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 251: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 252: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 253: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 254: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 255: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 256: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 257: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 258: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 259: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 260: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 261: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 262: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 263: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 264: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 265: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 266: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 267: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 268: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 269: flow.v1.BlobShare
-	nil,                                 // 270: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 271: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 272: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 273: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 274: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 275: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 276: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 277: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 278: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 279: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 280: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 281: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 282: flow.v1.Rates.SocketsEntry
-	(*DeclaredLimit)(nil),               // 283: flow.v1.DeclaredLimit
-	(*MapRange)(nil),                    // 284: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 285: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 286: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 287: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 288: flow.v1.Turn
-	(*TurnInput)(nil),                   // 289: flow.v1.TurnInput
-	(*Code)(nil),                        // 290: flow.v1.Code
-	(FunctionKind)(0),                   // 291: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 292: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 293: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 294: flow.v1.Arrival
-	(*Failure)(nil),                     // 295: flow.v1.Failure
-	(*Event)(nil),                       // 296: flow.v1.Event
-	(*Arguments)(nil),                   // 297: flow.v1.Arguments
-	(*Awaited)(nil),                     // 298: flow.v1.Awaited
-	(*Progress)(nil),                    // 299: flow.v1.Progress
-	(*Object)(nil),                      // 300: flow.v1.Object
-	(Kind)(0),                           // 301: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 302: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 303: flow.v1.Processor
-	(*Function)(nil),                    // 304: flow.v1.Function
-	(*Point)(nil),                       // 305: flow.v1.Point
-	(*BackupStatus)(nil),                // 306: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 307: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 308: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 309: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 310: flow.v1.ImportResult
-	(*Audited)(nil),                     // 311: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 312: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 313: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 314: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 315: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 316: flow.v1.MapPage
+	(*CodeChange)(nil),                  // 147: flow.v1.CodeChange
+	(*ControlRequest)(nil),              // 148: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 149: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 150: flow.v1.InspectResponse
+	(*Project)(nil),                     // 151: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 152: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 153: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 154: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 155: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 156: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 157: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 158: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 159: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 160: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 161: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 162: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 163: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 164: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 165: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 166: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 167: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 168: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 169: flow.v1.GroupInfo
+	(*GroupLoad)(nil),                   // 170: flow.v1.GroupLoad
+	(*ExplainRequest)(nil),              // 171: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 172: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 173: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 174: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 175: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 176: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 177: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 178: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 179: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 180: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 181: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 182: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 183: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 184: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 185: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 186: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 187: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 188: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 189: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 190: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 191: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 192: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 193: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 194: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 195: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 196: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 197: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 198: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 199: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 200: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 201: flow.v1.Identity
+	(*CanRequest)(nil),                  // 202: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 203: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 204: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 205: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 206: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 207: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 208: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 209: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 210: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 211: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 212: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 213: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 214: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 215: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 216: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 217: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 218: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 219: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 220: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 221: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 222: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 223: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 224: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 225: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 226: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 227: flow.v1.History
+	(*GetRatesRequest)(nil),             // 228: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 229: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 230: flow.v1.Minute
+	(*ExportRequest)(nil),               // 231: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 232: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 233: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 234: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 235: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 236: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 237: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 238: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 239: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 240: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 241: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 242: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 243: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 244: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 245: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 246: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 247: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 248: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 249: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 250: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 251: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 252: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 253: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 254: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 255: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 256: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 257: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 258: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 259: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 260: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 261: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 262: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 263: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 264: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 265: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 266: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 267: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 268: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 269: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 270: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 271: flow.v1.BlobShare
+	nil,                                 // 272: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 273: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 274: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 275: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 276: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 277: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 278: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 279: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 280: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 281: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 282: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 283: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 284: flow.v1.Rates.SocketsEntry
+	(*DeclaredLimit)(nil),               // 285: flow.v1.DeclaredLimit
+	(*MapRange)(nil),                    // 286: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 287: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 288: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 289: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 290: flow.v1.Turn
+	(*TurnInput)(nil),                   // 291: flow.v1.TurnInput
+	(*Code)(nil),                        // 292: flow.v1.Code
+	(FunctionKind)(0),                   // 293: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 294: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 295: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 296: flow.v1.Arrival
+	(*Failure)(nil),                     // 297: flow.v1.Failure
+	(*Event)(nil),                       // 298: flow.v1.Event
+	(*Arguments)(nil),                   // 299: flow.v1.Arguments
+	(*Awaited)(nil),                     // 300: flow.v1.Awaited
+	(*Progress)(nil),                    // 301: flow.v1.Progress
+	(*Object)(nil),                      // 302: flow.v1.Object
+	(Kind)(0),                           // 303: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 304: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 305: flow.v1.Processor
+	(*Function)(nil),                    // 306: flow.v1.Function
+	(*Point)(nil),                       // 307: flow.v1.Point
+	(*BackupStatus)(nil),                // 308: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 309: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 310: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 311: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 312: flow.v1.ImportResult
+	(*Audited)(nil),                     // 313: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 314: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 315: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 316: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 317: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 318: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	270, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	271, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	272, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	272, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	273, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	274, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	117, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	273, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	275, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	81,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	24,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	26,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	274, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	276, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
 	25,  // 12: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	275, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	276, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	277, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	277, // 13: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	278, // 14: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	279, // 15: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	29,  // 16: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	31,  // 17: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	31,  // 18: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -23757,7 +24158,7 @@ var file_messages_api_proto_depIdxs = []int32{
 	35,  // 26: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
 	40,  // 27: flow.v1.ListLimitsResponse.limits:type_name -> flow.v1.SharedLimit
 	41,  // 28: flow.v1.ListLimitsResponse.keys:type_name -> flow.v1.LimitKey
-	283, // 29: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
+	285, // 29: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
 	42,  // 30: flow.v1.SharedLimit.usage:type_name -> flow.v1.LimitUsage
 	42,  // 31: flow.v1.LimitKey.usage:type_name -> flow.v1.LimitUsage
 	43,  // 32: flow.v1.LimitUsage.functions:type_name -> flow.v1.LimitFunction
@@ -23765,75 +24166,75 @@ var file_messages_api_proto_depIdxs = []int32{
 	65,  // 34: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	53,  // 35: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	54,  // 36: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	284, // 37: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	286, // 37: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	62,  // 38: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	49,  // 39: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	66,  // 40: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	285, // 41: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	286, // 42: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	287, // 41: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	288, // 42: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	73,  // 43: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	287, // 44: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	289, // 44: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
 	117, // 45: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	288, // 46: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	289, // 47: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	289, // 48: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	286, // 49: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	290, // 46: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	291, // 47: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	291, // 48: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	288, // 49: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	117, // 50: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	290, // 51: flow.v1.Recording.code:type_name -> flow.v1.Code
-	288, // 52: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	288, // 53: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	290, // 54: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	292, // 51: flow.v1.Recording.code:type_name -> flow.v1.Code
+	290, // 52: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	290, // 53: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	292, // 54: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	78,  // 55: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	291, // 56: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	278, // 57: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	292, // 58: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	293, // 56: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	280, // 57: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	294, // 58: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	81,  // 59: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	292, // 60: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	294, // 60: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	81,  // 61: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	87,  // 62: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	82,  // 63: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	84,  // 64: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	89,  // 65: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	293, // 66: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	295, // 66: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	81,  // 67: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	91,  // 68: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	93,  // 69: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	117, // 70: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	293, // 71: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	295, // 71: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	96,  // 72: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	81,  // 73: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	82,  // 74: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	97,  // 75: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	117, // 76: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	293, // 77: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	295, // 77: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	98,  // 78: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	100, // 79: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	294, // 80: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	296, // 80: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	117, // 81: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	81,  // 82: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	108, // 83: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	293, // 84: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	295, // 84: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	54,  // 85: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
 	114, // 86: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 87: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
 	116, // 88: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	293, // 89: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	295, // 90: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	296, // 91: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	297, // 92: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	295, // 89: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	297, // 90: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	298, // 91: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	299, // 92: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	81,  // 93: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	298, // 94: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	299, // 95: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	291, // 96: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	295, // 97: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
-	292, // 98: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	300, // 94: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	301, // 95: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	293, // 96: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	297, // 97: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
+	294, // 98: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	120, // 99: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	117, // 100: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	279, // 101: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	281, // 101: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	125, // 102: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	293, // 103: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	295, // 103: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	128, // 104: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	293, // 105: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	295, // 105: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	81,  // 106: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	132, // 107: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	117, // 108: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
@@ -23842,341 +24243,347 @@ var file_messages_api_proto_depIdxs = []int32{
 	82,  // 111: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
 	117, // 112: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
 	117, // 113: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	300, // 114: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	301, // 115: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	300, // 116: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	301, // 117: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	301, // 118: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	302, // 114: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	303, // 115: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	302, // 116: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	303, // 117: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	303, // 118: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	81,  // 119: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	300, // 120: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	302, // 120: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	81,  // 121: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	300, // 122: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	300, // 123: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	302, // 122: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	302, // 123: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	99,  // 124: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	302, // 125: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	304, // 125: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
 	144, // 126: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	301, // 127: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	81,  // 128: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	300, // 129: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	81,  // 130: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	303, // 131: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	304, // 132: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	150, // 133: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	158, // 134: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	280, // 135: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	161, // 136: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	163, // 137: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	162, // 138: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	170, // 139: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	100, // 140: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	305, // 141: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	300, // 142: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	168, // 143: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	306, // 144: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	307, // 145: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	166, // 146: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	167, // 147: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	308, // 148: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	117, // 149: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	175, // 150: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	176, // 151: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	179, // 152: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	179, // 153: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	117, // 154: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	176, // 155: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	81,  // 156: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	54,  // 157: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	184, // 158: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	185, // 159: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	117, // 160: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	175, // 161: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	73,  // 162: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	187, // 163: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	66,  // 164: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	309, // 165: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	310, // 166: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	209, // 167: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	210, // 168: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	210, // 169: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	301, // 170: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	311, // 171: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	221, // 172: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	222, // 173: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	281, // 174: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	223, // 175: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	228, // 176: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	242, // 177: flow.v1.History.rates:type_name -> flow.v1.Rates
-	231, // 178: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	81,  // 179: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	301, // 180: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	231, // 181: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	234, // 182: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	81,  // 183: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	301, // 184: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	235, // 185: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	240, // 186: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	241, // 187: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	282, // 188: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	245, // 189: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	248, // 190: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	312, // 191: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	252, // 192: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	313, // 193: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	314, // 194: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	315, // 195: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	264, // 196: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	266, // 197: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	305, // 198: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	269, // 199: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	269, // 200: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	269, // 201: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	82,  // 202: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	82,  // 203: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	84,  // 204: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	86,  // 205: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	90,  // 206: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	94,  // 207: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	97,  // 208: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	101, // 209: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	102, // 210: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	104, // 211: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	131, // 212: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	134, // 213: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	137, // 214: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	105, // 215: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	106, // 216: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	109, // 217: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	110, // 218: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	118, // 219: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	243, // 220: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	121, // 221: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	122, // 222: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	123, // 223: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	126, // 224: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	129, // 225: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	111, // 226: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	112, // 227: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	169, // 228: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	171, // 229: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	173, // 230: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	177, // 231: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 232: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 233: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	139, // 234: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	140, // 235: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	141, // 236: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	142, // 237: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	145, // 238: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	142, // 239: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	147, // 240: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	148, // 241: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	151, // 242: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	153, // 243: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	154, // 244: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	155, // 245: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	156, // 246: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	159, // 247: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	164, // 248: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	219, // 249: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	224, // 250: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	226, // 251: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	246, // 252: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	249, // 253: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	250, // 254: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	261, // 255: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	253, // 256: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	255, // 257: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	257, // 258: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	259, // 259: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	263, // 260: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	267, // 261: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	180, // 262: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	189, // 263: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	182, // 264: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	186, // 265: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	190, // 266: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	191, // 267: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	192, // 268: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	193, // 269: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	194, // 270: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	196, // 271: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	198, // 272: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	200, // 273: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	202, // 274: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	203, // 275: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	205, // 276: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	215, // 277: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	217, // 278: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	211, // 279: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	213, // 280: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	207, // 281: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 282: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 283: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 284: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 285: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 286: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 287: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	12,  // 288: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 289: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	82,  // 290: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 291: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 292: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 293: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	47,  // 294: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	50,  // 295: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	38,  // 296: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
-	44,  // 297: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
-	45,  // 298: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
-	51,  // 299: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	55,  // 300: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	56,  // 301: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	58,  // 302: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	59,  // 303: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	60,  // 304: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	63,  // 305: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	64,  // 306: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	67,  // 307: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	68,  // 308: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	69,  // 309: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	71,  // 310: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	74,  // 311: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	76,  // 312: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	79,  // 313: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	27,  // 314: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	27,  // 315: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	33,  // 316: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	22,  // 317: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	236, // 318: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	238, // 319: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	229, // 320: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	232, // 321: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	232, // 322: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	117, // 323: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	83,  // 324: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	85,  // 325: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	88,  // 326: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	92,  // 327: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	95,  // 328: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	98,  // 329: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	117, // 330: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	103, // 331: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	117, // 332: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	133, // 333: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	136, // 334: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	138, // 335: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	117, // 336: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	107, // 337: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	115, // 338: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	117, // 339: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	119, // 340: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	244, // 341: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	120, // 342: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	120, // 343: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	124, // 344: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	127, // 345: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	130, // 346: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	114, // 347: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	113, // 348: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	170, // 349: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	172, // 350: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	174, // 351: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	178, // 352: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 353: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 354: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	143, // 355: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	143, // 356: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	143, // 357: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	143, // 358: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	146, // 359: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	143, // 360: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	143, // 361: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	149, // 362: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	152, // 363: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	158, // 364: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	158, // 365: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	158, // 366: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	157, // 367: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	160, // 368: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	165, // 369: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	220, // 370: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	225, // 371: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	227, // 372: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	247, // 373: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	143, // 374: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	251, // 375: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	262, // 376: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	254, // 377: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	256, // 378: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	258, // 379: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	260, // 380: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	158, // 381: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	268, // 382: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	181, // 383: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	143, // 384: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	183, // 385: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	188, // 386: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	143, // 387: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	143, // 388: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	143, // 389: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	197, // 390: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	195, // 391: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	197, // 392: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	199, // 393: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	201, // 394: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	197, // 395: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	204, // 396: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	206, // 397: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	216, // 398: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	218, // 399: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	212, // 400: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	214, // 401: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	208, // 402: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	83,  // 403: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	117, // 404: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	117, // 405: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	117, // 406: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	83,  // 407: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 408: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	13,  // 409: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 410: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 411: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 412: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 413: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 414: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	48,  // 415: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	49,  // 416: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	39,  // 417: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
-	42,  // 418: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
-	46,  // 419: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
-	52,  // 420: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	52,  // 421: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	57,  // 422: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	65,  // 423: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	316, // 424: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	61,  // 425: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	65,  // 426: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	65,  // 427: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	73,  // 428: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	73,  // 429: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	70,  // 430: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	72,  // 431: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	75,  // 432: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	77,  // 433: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	80,  // 434: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	28,  // 435: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	28,  // 436: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	34,  // 437: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	23,  // 438: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	237, // 439: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	239, // 440: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	230, // 441: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	233, // 442: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	233, // 443: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	323, // [323:444] is the sub-list for method output_type
-	202, // [202:323] is the sub-list for method input_type
-	202, // [202:202] is the sub-list for extension type_name
-	202, // [202:202] is the sub-list for extension extendee
-	0,   // [0:202] is the sub-list for field type_name
+	147, // 127: flow.v1.ObjectResponse.code_changes:type_name -> flow.v1.CodeChange
+	303, // 128: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	81,  // 129: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	302, // 130: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	81,  // 131: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	147, // 132: flow.v1.ListResponse.code_changes:type_name -> flow.v1.CodeChange
+	305, // 133: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	302, // 134: flow.v1.InspectRequest.sockets:type_name -> flow.v1.Object
+	306, // 135: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	151, // 136: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	159, // 137: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	282, // 138: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	162, // 139: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	164, // 140: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	163, // 141: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	172, // 142: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	100, // 143: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	307, // 144: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	302, // 145: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	169, // 146: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	308, // 147: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	309, // 148: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	167, // 149: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	168, // 150: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	170, // 151: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
+	310, // 152: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	117, // 153: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	177, // 154: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	178, // 155: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	181, // 156: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	181, // 157: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	117, // 158: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	178, // 159: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	81,  // 160: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	54,  // 161: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	186, // 162: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	187, // 163: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	117, // 164: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	177, // 165: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	73,  // 166: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	189, // 167: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	66,  // 168: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	311, // 169: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	312, // 170: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	211, // 171: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	212, // 172: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	212, // 173: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	303, // 174: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	313, // 175: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	223, // 176: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	224, // 177: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	283, // 178: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	225, // 179: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	230, // 180: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	244, // 181: flow.v1.History.rates:type_name -> flow.v1.Rates
+	233, // 182: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	81,  // 183: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	303, // 184: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	233, // 185: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	236, // 186: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	81,  // 187: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	303, // 188: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	237, // 189: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	242, // 190: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	243, // 191: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	284, // 192: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	247, // 193: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	250, // 194: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	314, // 195: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	254, // 196: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	315, // 197: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	316, // 198: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	317, // 199: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	266, // 200: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	268, // 201: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	307, // 202: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	271, // 203: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	271, // 204: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	271, // 205: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	82,  // 206: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	82,  // 207: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	84,  // 208: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	86,  // 209: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	90,  // 210: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	94,  // 211: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	97,  // 212: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	101, // 213: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	102, // 214: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	104, // 215: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	131, // 216: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	134, // 217: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	137, // 218: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	105, // 219: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	106, // 220: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	109, // 221: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	110, // 222: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	118, // 223: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	245, // 224: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	121, // 225: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	122, // 226: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	123, // 227: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	126, // 228: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	129, // 229: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	111, // 230: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	112, // 231: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	171, // 232: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	173, // 233: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	175, // 234: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	179, // 235: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 236: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 237: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	139, // 238: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	140, // 239: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	141, // 240: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	142, // 241: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	145, // 242: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	142, // 243: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	148, // 244: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	149, // 245: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	152, // 246: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	154, // 247: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	155, // 248: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	156, // 249: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	157, // 250: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	160, // 251: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	165, // 252: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	221, // 253: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	226, // 254: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	228, // 255: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	248, // 256: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	251, // 257: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	252, // 258: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	263, // 259: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	255, // 260: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	257, // 261: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	259, // 262: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	261, // 263: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	265, // 264: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	269, // 265: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	182, // 266: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	191, // 267: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	184, // 268: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	188, // 269: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	192, // 270: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	193, // 271: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	194, // 272: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	195, // 273: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	196, // 274: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	198, // 275: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	200, // 276: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	202, // 277: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	204, // 278: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	205, // 279: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	207, // 280: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	217, // 281: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	219, // 282: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	213, // 283: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	215, // 284: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	209, // 285: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 286: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 287: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 288: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 289: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 290: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 291: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	12,  // 292: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 293: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	82,  // 294: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 295: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 296: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 297: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	47,  // 298: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	50,  // 299: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	38,  // 300: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	44,  // 301: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	45,  // 302: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	51,  // 303: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	55,  // 304: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	56,  // 305: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	58,  // 306: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	82,  // 307: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
+	59,  // 308: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	60,  // 309: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	63,  // 310: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	64,  // 311: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	67,  // 312: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	68,  // 313: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	69,  // 314: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	71,  // 315: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	74,  // 316: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	76,  // 317: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	79,  // 318: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	27,  // 319: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	27,  // 320: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	33,  // 321: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	22,  // 322: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	238, // 323: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	240, // 324: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	231, // 325: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	234, // 326: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	234, // 327: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	117, // 328: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	83,  // 329: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	85,  // 330: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	88,  // 331: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	92,  // 332: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	95,  // 333: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	98,  // 334: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	117, // 335: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	103, // 336: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	117, // 337: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	133, // 338: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	136, // 339: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	138, // 340: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	117, // 341: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	107, // 342: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	115, // 343: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	117, // 344: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	119, // 345: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	246, // 346: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	120, // 347: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	120, // 348: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	124, // 349: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	127, // 350: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	130, // 351: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	114, // 352: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	113, // 353: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	172, // 354: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	174, // 355: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	176, // 356: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	180, // 357: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 358: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 359: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	143, // 360: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	143, // 361: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	143, // 362: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	143, // 363: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	146, // 364: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	143, // 365: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	143, // 366: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	150, // 367: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	153, // 368: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	159, // 369: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	159, // 370: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	159, // 371: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	158, // 372: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	161, // 373: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	166, // 374: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	222, // 375: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	227, // 376: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	229, // 377: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	249, // 378: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	143, // 379: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	253, // 380: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	264, // 381: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	256, // 382: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	258, // 383: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	260, // 384: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	262, // 385: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	159, // 386: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	270, // 387: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	183, // 388: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	143, // 389: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	185, // 390: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	190, // 391: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	143, // 392: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	143, // 393: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	143, // 394: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	199, // 395: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	197, // 396: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	199, // 397: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	201, // 398: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	203, // 399: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	199, // 400: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	206, // 401: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	208, // 402: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	218, // 403: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	220, // 404: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	214, // 405: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	216, // 406: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	210, // 407: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	83,  // 408: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	117, // 409: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	117, // 410: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	117, // 411: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	83,  // 412: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 413: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	13,  // 414: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 415: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 416: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 417: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 418: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 419: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	48,  // 420: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	49,  // 421: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	39,  // 422: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	42,  // 423: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	46,  // 424: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	52,  // 425: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	52,  // 426: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	57,  // 427: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	65,  // 428: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	117, // 429: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
+	318, // 430: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	61,  // 431: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	65,  // 432: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	65,  // 433: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	73,  // 434: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	73,  // 435: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	70,  // 436: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	72,  // 437: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	75,  // 438: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	77,  // 439: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	80,  // 440: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	28,  // 441: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	28,  // 442: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	34,  // 443: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	23,  // 444: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	239, // 445: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	241, // 446: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	232, // 447: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	235, // 448: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	235, // 449: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	328, // [328:450] is the sub-list for method output_type
+	206, // [206:328] is the sub-list for method input_type
+	206, // [206:206] is the sub-list for extension type_name
+	206, // [206:206] is the sub-list for extension extendee
+	0,   // [0:206] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -24199,17 +24606,17 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[93].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[116].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[139].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[152].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[160].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[175].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[226].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[153].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[161].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[177].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[228].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   282,
+			NumMessages:   284,
 			NumExtensions: 0,
 			NumServices:   14,
 		},

@@ -312,6 +312,9 @@ func appendFailure(b []byte, m *Failure) []byte {
 	for _, e := range m.Members {
 		b = appendIn(b, 14, e, appendFailure)
 	}
+	if len(m.Misfit) > 0 {
+		b = wire.Element(b, 810, m.Misfit)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -326,7 +329,7 @@ func validFailure(m *Failure) bool {
 	}
 	return wire.Valid(m.Bases...) &&
 		(m.Cause == nil || validFailure(m.Cause)) &&
-		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall(), m.GetArgs(), m.GetNode(), m.GetCommit(), m.GetAttributes())
+		wire.Valid(m.GetType(), m.GetMessage(), m.GetTraceback(), m.GetPath(), m.GetCall(), m.GetArgs(), m.GetNode(), m.GetCommit(), m.GetAttributes(), m.GetMisfit())
 }
 
 func appendChanges(b []byte, m *Changes) []byte {
@@ -401,6 +404,9 @@ func appendChanges(b []byte, m *Changes) []byte {
 	for _, e := range m.Discarded {
 		b = appendIn(b, 790, e, appendDiscardedAnswer)
 	}
+	for _, e := range m.Accepted {
+		b = appendIn(b, 830, e, appendJournalRef)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -450,6 +456,11 @@ func validChanges(m *Changes) bool {
 	}
 	for _, e := range m.Discarded {
 		if !validDiscardedAnswer(e) {
+			return false
+		}
+	}
+	for _, e := range m.Accepted {
+		if !validJournalRef(e) {
 			return false
 		}
 	}
@@ -633,6 +644,9 @@ func appendAwaited(b []byte, m *Awaited) []byte {
 	if len(m.Schema) > 0 {
 		b = wire.Element(b, 9, m.Schema)
 	}
+	if len(m.QuestionHash) > 0 {
+		b = wire.Element(b, 830, m.QuestionHash)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -640,7 +654,7 @@ func validAwaited(m *Awaited) bool {
 	if m == nil {
 		return true
 	}
-	return wire.Valid(m.GetEvent(), m.GetPath(), m.GetSchema())
+	return wire.Valid(m.GetEvent(), m.GetPath(), m.GetSchema(), m.GetQuestionHash())
 }
 
 func appendJournalRef(b []byte, m *JournalRef) []byte {
@@ -1092,6 +1106,13 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
+	if len(m.Misfit) > 0 {
+		b = wire.Element(b, 810, m.Misfit)
+	}
+	if len(m.MisfitTag) > 0 {
+		b = wire.Element(b, 811, m.MisfitTag)
+	}
+	b = wire.Flag(b, 850, m.MethodMissing)
 	return append(b, m.unknownFields...)
 }
 
@@ -1120,7 +1141,7 @@ func validCall(m *Call) bool {
 		(m.LastError == nil || validFailure(m.LastError)) &&
 		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.SetTags...) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetMisfit(), m.GetMisfitTag())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1647,6 +1668,7 @@ func appendErrorInfo(b []byte, m *ErrorInfo) []byte {
 	if m.Location != nil {
 		b = appendIn(b, 110, m.Location, appendLocation)
 	}
+	b = wire.Flag(b, 850, m.ActorFull)
 	return append(b, m.unknownFields...)
 }
 
@@ -1938,6 +1960,13 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.Input) > 0 {
 		b = wire.Element(b, 790, m.Input)
 	}
+	if len(m.Misfit) > 0 {
+		b = wire.Element(b, 810, m.Misfit)
+	}
+	if len(m.MisfitTag) > 0 {
+		b = wire.Element(b, 811, m.MisfitTag)
+	}
+	b = wire.Flag(b, 850, m.MethodMissing)
 	return append(b, m.unknownFields...)
 }
 
@@ -2513,6 +2542,12 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.LimitAttempt = uint32(r.varint())
 		case 790<<3 | text:
 			m.Input = r.string()
+		case 810<<3 | text:
+			m.Misfit = r.string()
+		case 811<<3 | text:
+			m.MisfitTag = r.string()
+		case 850<<3 | number:
+			m.MethodMissing = r.varint() != 0
 		default:
 			r.bad = true
 		}

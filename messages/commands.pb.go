@@ -986,7 +986,9 @@ type Failure struct {
 	Cause *Failure `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`
 	// For an exception group, its members without tracebacks. A large group retains at least one
 	// member of each type.
-	Members       []*Failure `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*Failure `protobuf:"bytes,14,rep,name=members,proto3" json:"members,omitempty"`
+	// What the code could not read, which is `state` or `arguments`. Only workers set this field.
+	Misfit        string `protobuf:"bytes,810,opt,name=misfit,proto3" json:"misfit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1117,6 +1119,13 @@ func (x *Failure) GetMembers() []*Failure {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Failure) GetMisfit() string {
+	if x != nil {
+		return x.Misfit
+	}
+	return ""
 }
 
 // An entry in a call's history.
@@ -1269,6 +1278,9 @@ type Call struct {
 	Appended       bool                   `protobuf:"varint,92,opt,name=appended,proto3" json:"appended,omitempty"`                                    // the call has a checkpoint or items
 	Stalled        string                 `protobuf:"bytes,93,opt,name=stalled,proto3" json:"stalled,omitempty"`                                       // why the call cannot continue
 	Stalls         uint32                 `protobuf:"varint,700,opt,name=stalls,proto3" json:"stalls,omitempty"`                                       // how often it has stalled; from LevelStalls on
+	MethodMissing  bool                   `protobuf:"varint,850,opt,name=method_missing,json=methodMissing,proto3" json:"method_missing,omitempty"`    // it has stalled because no code has its method
+	Misfit         string                 `protobuf:"bytes,810,opt,name=misfit,proto3" json:"misfit,omitempty"`                                        // of a stalled call: as in Failure
+	MisfitTag      string                 `protobuf:"bytes,811,opt,name=misfit_tag,json=misfitTag,proto3" json:"misfit_tag,omitempty"`                 // with MisfitState: the tag of the state that it could not read
 	Snoozes        uint32                 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                                     // attempts that ended with a snooze
 	LastError      *Failure               `protobuf:"bytes,702,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`                 // of an open call that has stalled or has a deadline
 	DeadlineAt     int64                  `protobuf:"varint,703,opt,name=deadline_at,json=deadlineAt,proto3" json:"deadline_at,omitempty"`             // microseconds; 0: it has no deadline
@@ -1806,6 +1818,27 @@ func (x *Call) GetStalls() uint32 {
 		return x.Stalls
 	}
 	return 0
+}
+
+func (x *Call) GetMethodMissing() bool {
+	if x != nil {
+		return x.MethodMissing
+	}
+	return false
+}
+
+func (x *Call) GetMisfit() string {
+	if x != nil {
+		return x.Misfit
+	}
+	return ""
+}
+
+func (x *Call) GetMisfitTag() string {
+	if x != nil {
+		return x.MisfitTag
+	}
+	return ""
 }
 
 func (x *Call) GetSnoozes() uint32 {
@@ -2625,7 +2658,9 @@ type Awaited struct {
 	// Whether a durable function has declared the answer's type. Read it with Workflows/GetQuestion.
 	HasSchema bool `protobuf:"varint,8,opt,name=has_schema,json=hasSchema,proto3" json:"has_schema,omitempty"`
 	// The JSON Schema of the answer. Only workers set this field, and responses omit it.
-	Schema        string `protobuf:"bytes,9,opt,name=schema,proto3" json:"schema,omitempty"`
+	Schema string `protobuf:"bytes,9,opt,name=schema,proto3" json:"schema,omitempty"`
+	// A hash of the question. Empty if there is no question, and below feature level 14.
+	QuestionHash  string `protobuf:"bytes,830,opt,name=question_hash,json=questionHash,proto3" json:"question_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2719,6 +2754,13 @@ func (x *Awaited) GetHasSchema() bool {
 func (x *Awaited) GetSchema() string {
 	if x != nil {
 		return x.Schema
+	}
+	return ""
+}
+
+func (x *Awaited) GetQuestionHash() string {
+	if x != nil {
+		return x.QuestionHash
 	}
 	return ""
 }
@@ -6660,10 +6702,13 @@ type ConfigureProcessor struct {
 	Missing      []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                               // the retired functions that the current version lacks, sorted
 	// Limits the running calls of all slots, while concurrency counts only the slots that are not wide. If
 	// it is 0, the limit is concurrency, and if it is -1, there is none. From LevelConcurrency on.
-	CallLimit     int32         `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
-	Routing       *QueueRouting `protobuf:"bytes,520,opt,name=routing,proto3" json:"routing,omitempty"` // of a Celery app on external nodes; from LevelNodeQueues on
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CallLimit int32         `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
+	Routing   *QueueRouting `protobuf:"bytes,520,opt,name=routing,proto3" json:"routing,omitempty"` // of a Celery app on external nodes; from LevelNodeQueues on
+	// The methods that the commit lacks, sorted. With git, it is set only if after_retries is stall. From
+	// LevelMethods on.
+	MissingMethods []*MissingMethod `protobuf:"bytes,850,rep,name=missing_methods,json=missingMethods,proto3" json:"missing_methods,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConfigureProcessor) Reset() {
@@ -6871,6 +6916,66 @@ func (x *ConfigureProcessor) GetRouting() *QueueRouting {
 	return nil
 }
 
+func (x *ConfigureProcessor) GetMissingMethods() []*MissingMethod {
+	if x != nil {
+		return x.MissingMethods
+	}
+	return nil
+}
+
+// MissingMethod is an actor's method that a processor's current code lacks.
+type MissingMethod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Function      string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"`
+	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // the version that runs it instead; if empty, its calls stall
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissingMethod) Reset() {
+	*x = MissingMethod{}
+	mi := &file_messages_commands_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissingMethod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissingMethod) ProtoMessage() {}
+
+func (x *MissingMethod) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissingMethod.ProtoReflect.Descriptor instead.
+func (*MissingMethod) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *MissingMethod) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *MissingMethod) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
 // QueueRouting says which nodes run the calls of each Celery queue. Nodes with the same queues form a
 // group. The slots of a node that is not listed get no calls.
 type QueueRouting struct {
@@ -6887,7 +6992,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6899,7 +7004,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6912,7 +7017,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -6971,7 +7076,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6983,7 +7088,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6996,7 +7101,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -7047,7 +7152,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7059,7 +7164,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7072,7 +7177,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -7116,7 +7221,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7128,7 +7233,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7141,7 +7246,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -7181,7 +7286,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7193,7 +7298,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7206,7 +7311,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -7262,7 +7367,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7274,7 +7379,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7287,7 +7392,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -7338,6 +7443,7 @@ type ConfigureSocket struct {
 	Keys           *KeyRules              `protobuf:"bytes,81,opt,name=keys,proto3" json:"keys,omitempty"`                                            // unset: the socket has one plain mailbox; ignored for methods
 	Expire         int64                  `protobuf:"varint,82,opt,name=expire,proto3" json:"expire,omitempty"`                                       // of a method: as in Socket; the last value applies to the whole class
 	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
+	MaxWaiting     int64                  `protobuf:"varint,850,opt,name=max_waiting,json=maxWaiting,proto3" json:"max_waiting,omitempty"`            // of a method: as in Socket; from LevelMethods on
 	SharedLimit    string                 `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`          // from LevelSharedLimits on
 	Paused         bool                   `protobuf:"varint,470,opt,name=paused,proto3" json:"paused,omitempty"`                                      // from LevelSocketPause on
 	Alone          bool                   `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`                                        // its calls never go to a wide slot; from LevelConcurrency on
@@ -7348,7 +7454,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7360,7 +7466,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7373,7 +7479,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -7593,6 +7699,13 @@ func (x *ConfigureSocket) GetRunAhead() bool {
 	return false
 }
 
+func (x *ConfigureSocket) GetMaxWaiting() int64 {
+	if x != nil {
+		return x.MaxWaiting
+	}
+	return 0
+}
+
 func (x *ConfigureSocket) GetSharedLimit() string {
 	if x != nil {
 		return x.SharedLimit
@@ -7640,7 +7753,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7652,7 +7765,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7665,7 +7778,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Schedule) GetCron() string {
@@ -7758,7 +7871,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7770,7 +7883,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7783,7 +7896,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -7876,7 +7989,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7888,7 +8001,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7901,7 +8014,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -7943,7 +8056,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7955,7 +8068,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7968,7 +8081,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -8054,7 +8167,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8066,7 +8179,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8079,7 +8192,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -8220,7 +8333,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8232,7 +8345,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8245,7 +8358,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -8289,7 +8402,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8301,7 +8414,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8314,7 +8427,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -8421,7 +8534,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8433,7 +8546,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8446,7 +8559,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -8487,7 +8600,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8499,7 +8612,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8512,7 +8625,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -8586,7 +8699,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8598,7 +8711,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8611,7 +8724,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -8670,7 +8783,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8682,7 +8795,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8695,7 +8808,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -8746,7 +8859,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8758,7 +8871,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8771,7 +8884,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -8817,7 +8930,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8829,7 +8942,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8842,7 +8955,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -8897,7 +9010,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8909,7 +9022,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8922,7 +9035,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -8998,7 +9111,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9010,7 +9123,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9023,7 +9136,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -9094,7 +9207,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9106,7 +9219,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9119,7 +9232,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -9148,7 +9261,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9160,7 +9273,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9173,7 +9286,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -9206,7 +9319,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9218,7 +9331,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9231,7 +9344,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -9293,7 +9406,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9305,7 +9418,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9318,7 +9431,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -9347,7 +9460,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9359,7 +9472,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9372,7 +9485,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Ingest) GetSource() string {
@@ -9449,7 +9562,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9461,7 +9574,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9474,7 +9587,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -9550,7 +9663,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9562,7 +9675,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9575,7 +9688,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -9595,7 +9708,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9607,7 +9720,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9620,7 +9733,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -9639,7 +9752,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9651,7 +9764,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9664,7 +9777,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -9690,7 +9803,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9702,7 +9815,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9715,7 +9828,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -9764,7 +9877,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9776,7 +9889,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9789,7 +9902,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -9817,7 +9930,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9829,7 +9942,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9842,7 +9955,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -9879,7 +9992,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9891,7 +10004,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9904,7 +10017,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -9993,7 +10106,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10005,7 +10118,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10018,7 +10131,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -10082,7 +10195,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10094,7 +10207,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10107,7 +10220,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -10181,13 +10294,15 @@ type DeclaredIndex struct {
 	Unique        bool                   `protobuf:"varint,3,opt,name=unique,proto3" json:"unique,omitempty"`
 	DefaultValue  string                 `protobuf:"bytes,4,opt,name=default_value,json=defaultValue,proto3" json:"default_value,omitempty"` // JSON; empty if there is none
 	Undeclared    bool                   `protobuf:"varint,5,opt,name=undeclared,proto3" json:"undeclared,omitempty"`                        // the current code does not declare it, but other code does or did
+	ValueType     string                 `protobuf:"bytes,6,opt,name=value_type,json=valueType,proto3" json:"value_type,omitempty"`          // as in IndexInfo; this and loader exist from LevelIndexValues on
+	Loader        *IndexLoader           `protobuf:"bytes,7,opt,name=loader,proto3" json:"loader,omitempty"`                                 // unset if a state that lacks the attribute has the default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10199,7 +10314,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10212,7 +10327,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -10250,6 +10365,97 @@ func (x *DeclaredIndex) GetUndeclared() bool {
 	return false
 }
 
+func (x *DeclaredIndex) GetValueType() string {
+	if x != nil {
+		return x.ValueType
+	}
+	return ""
+}
+
+func (x *DeclaredIndex) GetLoader() *IndexLoader {
+	if x != nil {
+		return x.Loader
+	}
+	return nil
+}
+
+// IndexLoader describes the code that computes an indexed attribute for the states that lack it.
+type IndexLoader struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Commit        string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	Sources       []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`          // the stored fields that are converted to the attribute, also indirectly
+	Constructed   bool                   `protobuf:"varint,3,opt,name=constructed,proto3" json:"constructed,omitempty"` // the constructor may set the attribute
+	Initial       string                 `protobuf:"bytes,4,opt,name=initial,proto3" json:"initial,omitempty"`          // JSON; the constructor's value, if it is known
+	Method        string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"`            // a function of the class in that code
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IndexLoader) Reset() {
+	*x = IndexLoader{}
+	mi := &file_messages_commands_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IndexLoader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IndexLoader) ProtoMessage() {}
+
+func (x *IndexLoader) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
+func (*IndexLoader) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *IndexLoader) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *IndexLoader) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *IndexLoader) GetConstructed() bool {
+	if x != nil {
+		return x.Constructed
+	}
+	return false
+}
+
+func (x *IndexLoader) GetInitial() string {
+	if x != nil {
+		return x.Initial
+	}
+	return ""
+}
+
+func (x *IndexLoader) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
 // ConfigureIndexes sets the indexes of all classes of a processor, from LevelIndexes on. The partition
 // builds the new ones, and drops those that are not listed.
 type ConfigureIndexes struct {
@@ -10262,7 +10468,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10274,7 +10480,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10287,7 +10493,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -10315,7 +10521,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10327,7 +10533,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10340,7 +10546,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -10379,7 +10585,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10391,7 +10597,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10404,7 +10610,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -10467,7 +10673,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10479,7 +10685,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10492,7 +10698,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -10525,7 +10731,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10537,7 +10743,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10550,7 +10756,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -10614,7 +10820,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10626,7 +10832,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10639,7 +10845,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -10668,7 +10874,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10680,7 +10886,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10693,7 +10899,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -10739,15 +10945,16 @@ type Changes struct {
 	Replies       []*AskReply        `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
 	Discarded     []*DiscardedAnswer `protobuf:"bytes,790,rep,name=discarded,proto3" json:"discarded,omitempty"`                               // as in Turn; from LevelAnswerTypes on
 	Patches       []string           `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`                                   // as in Turn; from LevelPatches on
-	OldBranches   []string           `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round; a journal does not record them
+	OldBranches   []string           `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round
 	NewBranches   []string           `protobuf:"bytes,612,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`        // likewise, those for which it is true
+	Accepted      []*JournalRef      `protobuf:"bytes,830,rep,name=accepted,proto3" json:"accepted,omitempty"`                                 // as in Turn; from LevelJournalChecks on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10759,7 +10966,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10772,7 +10979,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Changes) GetBase() string {
@@ -10950,6 +11157,13 @@ func (x *Changes) GetNewBranches() []string {
 	return nil
 }
 
+func (x *Changes) GetAccepted() []*JournalRef {
+	if x != nil {
+		return x.Accepted
+	}
+	return nil
+}
+
 // AskReply completes an ask that a durable call has received.
 type AskReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -10962,7 +11176,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10974,7 +11188,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10987,7 +11201,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -11021,7 +11235,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11033,7 +11247,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11046,7 +11260,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -11069,7 +11283,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11081,7 +11295,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11094,7 +11308,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -11191,7 +11405,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11203,7 +11417,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11216,7 +11430,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -11414,7 +11628,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11426,7 +11640,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11439,7 +11653,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -11481,7 +11695,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11493,7 +11707,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11506,7 +11720,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -11589,14 +11803,18 @@ type TurnInput struct {
 	Order uint64 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`
 	// For an outcome, the commit or version that ran the child call's last attempt. Empty below
 	// feature level 13. It does not count toward the journal's size.
-	Commit        string `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"`
+	Commit string `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"`
+	// For an answer, the hash of the question that it was given to, as in Awaited.
+	QuestionHash string `protobuf:"bytes,830,opt,name=question_hash,json=questionHash,proto3" json:"question_hash,omitempty"`
+	// Whether the function discards the answer if its question has changed.
+	AskAgain      bool `protobuf:"varint,831,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11608,7 +11826,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11621,7 +11839,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -11715,6 +11933,20 @@ func (x *TurnInput) GetCommit() string {
 	return ""
 }
 
+func (x *TurnInput) GetQuestionHash() string {
+	if x != nil {
+		return x.QuestionHash
+	}
+	return ""
+}
+
+func (x *TurnInput) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
 // One turn of a durable function, which is its execution from one wait to the next. It records the
 // inputs that the function received and the requests that it made.
 type Turn struct {
@@ -11745,14 +11977,24 @@ type Turn struct {
 	// The number of the attempt that committed the turn, or 0 if it was not recorded.
 	Attempt uint32 `protobuf:"varint,140,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The names for which this turn first called `patched`, and took the new branch.
-	Patches       []string `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`
+	Patches []string `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`
+	// The inputs that the function accepted as answers, unless an earlier turn lists them. This field
+	// and the following ones are empty below feature level 14.
+	Accepted []*JournalRef `protobuf:"bytes,830,rep,name=accepted,proto3" json:"accepted,omitempty"`
+	// The names for which `patched` has been false so far.
+	OldBranches []string `protobuf:"bytes,831,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`
+	// The names for which `patched` has been true so far.
+	NewBranches []string `protobuf:"bytes,832,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`
+	// The commit or version that ran the turn. Set if the turn has patches, or is the last one that a
+	// rerun has copied.
+	Commit        string `protobuf:"bytes,833,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11764,7 +12006,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11777,7 +12019,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -11871,6 +12113,34 @@ func (x *Turn) GetPatches() []string {
 	return nil
 }
 
+func (x *Turn) GetAccepted() []*JournalRef {
+	if x != nil {
+		return x.Accepted
+	}
+	return nil
+}
+
+func (x *Turn) GetOldBranches() []string {
+	if x != nil {
+		return x.OldBranches
+	}
+	return nil
+}
+
+func (x *Turn) GetNewBranches() []string {
+	if x != nil {
+		return x.NewBranches
+	}
+	return nil
+}
+
+func (x *Turn) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
 // TurnStart is what a worker needs to run a turn.
 type TurnStart struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -11885,13 +12155,16 @@ type TurnStart struct {
 	Step           *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`                                            // if set, the attempt runs a step; turn then has only the number after the step's turn
 	Rewinds        uint32                 `protobuf:"varint,470,opt,name=rewinds,proto3" json:"rewinds,omitempty"`                                     // how often the call was rewound; a cached instance with another count is stale
 	RecordsPatches bool                   `protobuf:"varint,610,opt,name=records_patches,json=recordsPatches,proto3" json:"records_patches,omitempty"` // the network is at LevelPatches; otherwise patched is false in a new turn
+	ListsAwaited   bool                   `protobuf:"varint,830,opt,name=lists_awaited,json=listsAwaited,proto3" json:"lists_awaited,omitempty"`       // awaited is complete; only in an upgrade
+	Awaited        []string               `protobuf:"bytes,831,rep,name=awaited,proto3" json:"awaited,omitempty"`                                      // the events that the previous turn waited for
+	AskAgain       bool                   `protobuf:"varint,832,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`                   // the turn stalls if an earlier turn accepted an answer to another question
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11903,7 +12176,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11916,7 +12189,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -11996,6 +12269,27 @@ func (x *TurnStart) GetRecordsPatches() bool {
 	return false
 }
 
+func (x *TurnStart) GetListsAwaited() bool {
+	if x != nil {
+		return x.ListsAwaited
+	}
+	return false
+}
+
+func (x *TurnStart) GetAwaited() []string {
+	if x != nil {
+		return x.Awaited
+	}
+	return nil
+}
+
+func (x *TurnStart) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
 // StepStart names the request whose closure an attempt runs, after a replay of the parent if needed.
 type StepStart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12012,7 +12306,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12024,7 +12318,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12037,7 +12331,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -12103,7 +12397,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12115,7 +12409,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12128,7 +12422,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -12176,7 +12470,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12188,7 +12482,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12201,7 +12495,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -12216,16 +12510,17 @@ type RerunCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          *Enqueue               `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // only id, content and owner
 	Of            []byte                 `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
-	FromTurn      uint32                 `protobuf:"varint,3,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"` // repeat the requests from this turn on; 0: the request whose failure escaped
-	SameCode      bool                   `protobuf:"varint,4,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"` // keep the pinned code, if the partition still has it
-	Successor     string                 `protobuf:"bytes,5,opt,name=successor,proto3" json:"successor,omitempty"`                // the ID of the socket that has replaced the call's deleted one; from LevelSuccessors on
+	FromTurn      uint32                 `protobuf:"varint,3,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`   // repeat the requests from this turn on; 0: the request whose failure escaped
+	SameCode      bool                   `protobuf:"varint,4,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"`   // keep the pinned code, if the partition still has it
+	Successor     string                 `protobuf:"bytes,5,opt,name=successor,proto3" json:"successor,omitempty"`                  // the ID of the socket that has replaced the call's deleted one; from LevelSuccessors on
+	AskAgain      bool                   `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"` // from LevelJournalChecks on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12237,7 +12532,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12250,7 +12545,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -12288,6 +12583,13 @@ func (x *RerunCall) GetSuccessor() string {
 	return ""
 }
 
+func (x *RerunCall) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
 // RewindCall upgrades a durable call from an earlier turn. It needs LevelRewind. RewindRequest
 // describes the fields.
 type RewindCall struct {
@@ -12298,13 +12600,14 @@ type RewindCall struct {
 	SkipCurrent   bool                   `protobuf:"varint,4,opt,name=skip_current,json=skipCurrent,proto3" json:"skip_current,omitempty"`
 	DryRun        bool                   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Key           string                 `protobuf:"bytes,6,opt,name=key,proto3" json:"key,omitempty"`
+	AskAgain      bool                   `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"` // from LevelJournalChecks on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12316,7 +12619,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12329,7 +12632,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -12374,6 +12677,13 @@ func (x *RewindCall) GetKey() string {
 	return ""
 }
 
+func (x *RewindCall) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
 // The effect of a rewind on one durable call.
 type RewindPlan struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -12385,14 +12695,16 @@ type RewindPlan struct {
 	// The number of children that the call has started from that turn on.
 	Children uint32 `protobuf:"varint,3,opt,name=children,proto3" json:"children,omitempty"`
 	// The number of those children that are unfinished.
-	OpenChildren  uint32 `protobuf:"varint,4,opt,name=open_children,json=openChildren,proto3" json:"open_children,omitempty"`
+	OpenChildren uint32 `protobuf:"varint,4,opt,name=open_children,json=openChildren,proto3" json:"open_children,omitempty"`
+	// The events whose answers the call keeps, sorted, and at most 16. Set only in a dry run.
+	Answers       []string `protobuf:"bytes,830,rep,name=answers,proto3" json:"answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12404,7 +12716,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12417,7 +12729,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -12448,6 +12760,13 @@ func (x *RewindPlan) GetOpenChildren() uint32 {
 	return 0
 }
 
+func (x *RewindPlan) GetAnswers() []string {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
 // RepairCall rewinds or reruns a durable call if one of its steps ran on some code. It needs
 // LevelBulkRepair. RepairCallsRequest describes the fields that it shares.
 type RepairCall struct {
@@ -12459,16 +12778,19 @@ type RepairCall struct {
 	From             string                 `protobuf:"bytes,5,opt,name=from,proto3" json:"from,omitempty"`
 	AllowCompensated bool                   `protobuf:"varint,6,opt,name=allow_compensated,json=allowCompensated,proto3" json:"allow_compensated,omitempty"`
 	Key              string                 `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
-	Processor        string                 `protobuf:"bytes,8,opt,name=processor,proto3" json:"processor,omitempty"` // the ID of the processor of the socket that step names, or empty
-	Serving          string                 `protobuf:"bytes,9,opt,name=serving,proto3" json:"serving,omitempty"`     // the commit that this processor serves
-	Children         []*ChildCommit         `protobuf:"bytes,10,rep,name=children,proto3" json:"children,omitempty"`  // from the records of other partitions
+	Processor        string                 `protobuf:"bytes,8,opt,name=processor,proto3" json:"processor,omitempty"`                  // the ID of the processor of the socket that step names, or empty
+	Serving          string                 `protobuf:"bytes,9,opt,name=serving,proto3" json:"serving,omitempty"`                      // the commit that this processor serves
+	Children         []*ChildCommit         `protobuf:"bytes,10,rep,name=children,proto3" json:"children,omitempty"`                   // from the records of other partitions
+	AskAgain         bool                   `protobuf:"varint,830,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"` // this field and the following ones need LevelJournalChecks
+	MoreCodes        []string               `protobuf:"bytes,831,rep,name=more_codes,json=moreCodes,proto3" json:"more_codes,omitempty"`
+	Failed           bool                   `protobuf:"varint,832,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12480,7 +12802,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12493,7 +12815,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -12566,6 +12888,27 @@ func (x *RepairCall) GetChildren() []*ChildCommit {
 	return nil
 }
 
+func (x *RepairCall) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
+func (x *RepairCall) GetMoreCodes() []string {
+	if x != nil {
+		return x.MoreCodes
+	}
+	return nil
+}
+
+func (x *RepairCall) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // ChildCommit is the code that ran the last attempt of a child.
 type ChildCommit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12577,7 +12920,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12589,7 +12932,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12602,7 +12945,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -12634,14 +12977,16 @@ type RepairedCall struct {
 	// For a call that compensated, the value of `from` that keeps no earlier child.
 	From string `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`
 	// The name of the call's socket.
-	Socket        string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	Socket string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The codes of the request that the step ran on, or that the call is pinned to.
+	Codes         []string `protobuf:"bytes,830,rep,name=codes,proto3" json:"codes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12653,7 +12998,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12666,7 +13011,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -12718,6 +13063,13 @@ func (x *RepairedCall) GetSocket() string {
 	return ""
 }
 
+func (x *RepairedCall) GetCodes() []string {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
 // RetryNow ends the retry delay of a call or its steps. The reply has a call if one was waiting. It
 // needs LevelRetryNow.
 type RetryNow struct {
@@ -12731,7 +13083,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12743,7 +13095,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12756,7 +13108,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -12793,7 +13145,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12805,7 +13157,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12818,7 +13170,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -12861,7 +13213,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12873,7 +13225,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12886,7 +13238,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -12908,7 +13260,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12920,7 +13272,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12933,7 +13285,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -12967,7 +13319,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12979,7 +13331,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12992,7 +13344,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -13018,7 +13370,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13030,7 +13382,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13043,7 +13395,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -13107,7 +13459,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13119,7 +13471,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13132,7 +13484,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -13166,7 +13518,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13178,7 +13530,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13191,7 +13543,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -13212,7 +13564,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13224,7 +13576,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13237,7 +13589,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -13266,7 +13618,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13278,7 +13630,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13291,7 +13643,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -13326,7 +13678,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13338,7 +13690,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13351,7 +13703,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -13381,7 +13733,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13393,7 +13745,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13406,7 +13758,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -13477,7 +13829,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13489,7 +13841,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13502,7 +13854,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -13733,7 +14085,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13745,7 +14097,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13758,7 +14110,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -13787,7 +14139,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13799,7 +14151,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13812,7 +14164,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -13848,7 +14200,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13860,7 +14212,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13873,7 +14225,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -13912,7 +14264,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13924,7 +14276,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13937,7 +14289,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -13985,7 +14337,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13997,7 +14349,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14010,7 +14362,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -14031,7 +14383,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14043,7 +14395,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14056,7 +14408,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -14076,7 +14428,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14088,7 +14440,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14101,7 +14453,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -14120,7 +14472,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14132,7 +14484,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14145,7 +14497,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -14161,7 +14513,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14173,7 +14525,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14186,7 +14538,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Create) GetObject() *Object {
@@ -14232,7 +14584,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14244,7 +14596,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14257,7 +14609,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *By) GetUser() string {
@@ -14325,6 +14677,8 @@ type Function struct {
 	Webhook *Webhook `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	// The JSON Schema of the named arguments, as in Task.input_schema.
 	InputSchema string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	// The JSON Schema of an actor's state, as in Task.state_schema.
+	StateSchema string `protobuf:"bytes,810,opt,name=state_schema,json=stateSchema,proto3" json:"state_schema,omitempty"`
 	// The edition of the function's project, as in Task.edition.
 	Edition uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
 	// The setting `concurrency` of the function's project. 0 if the project does not have it.
@@ -14335,7 +14689,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14347,7 +14701,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14360,7 +14714,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Function) GetName() string {
@@ -14440,6 +14794,13 @@ func (x *Function) GetInputSchema() string {
 	return ""
 }
 
+func (x *Function) GetStateSchema() string {
+	if x != nil {
+		return x.StateSchema
+	}
+	return ""
+}
+
 func (x *Function) GetEdition() uint32 {
 	if x != nil {
 		return x.Edition
@@ -14468,7 +14829,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14480,7 +14841,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14493,7 +14854,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Parameter) GetName() string {
@@ -14554,7 +14915,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14566,7 +14927,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14579,7 +14940,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Update) GetKind() Kind {
@@ -14687,7 +15048,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14699,7 +15060,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14712,7 +15073,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -14763,7 +15124,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14775,7 +15136,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14788,7 +15149,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -14823,7 +15184,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14835,7 +15196,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14848,7 +15209,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -14882,7 +15243,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14894,7 +15255,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14907,7 +15268,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -14976,7 +15337,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14988,7 +15349,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15001,7 +15362,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -15067,7 +15428,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15079,7 +15440,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15092,7 +15453,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -15134,7 +15495,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15146,7 +15507,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15159,7 +15520,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -15189,7 +15550,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15201,7 +15562,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15214,7 +15575,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -15260,7 +15621,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15272,7 +15633,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15285,7 +15646,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -15340,7 +15701,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15352,7 +15713,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15365,7 +15726,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -15387,7 +15748,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15399,7 +15760,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15412,7 +15773,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -15446,7 +15807,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15458,7 +15819,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15471,7 +15832,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -15492,7 +15853,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15504,7 +15865,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15517,7 +15878,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -15554,7 +15915,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15566,7 +15927,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15579,7 +15940,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -15614,7 +15975,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15626,7 +15987,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15639,7 +16000,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -15668,7 +16029,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15680,7 +16041,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15693,7 +16054,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -15721,7 +16082,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15733,7 +16094,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15746,7 +16107,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Point) GetX() int32 {
@@ -15778,7 +16139,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15790,7 +16151,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15803,7 +16164,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -15884,7 +16245,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15896,7 +16257,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15909,7 +16270,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Report) GetNode() string {
@@ -15975,7 +16336,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15987,7 +16348,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16000,7 +16361,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -16108,7 +16469,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16120,7 +16481,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16133,7 +16494,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -16182,7 +16543,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16194,7 +16555,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16207,7 +16568,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -16228,7 +16589,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16240,7 +16601,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16253,7 +16614,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -16273,7 +16634,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16285,7 +16646,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16298,7 +16659,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -16322,7 +16683,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16334,7 +16695,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16347,7 +16708,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Replica) GetNode() string {
@@ -16398,7 +16759,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16410,7 +16771,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16423,7 +16784,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -16472,6 +16833,9 @@ type ErrorInfo struct {
 	RetryAfter int64 `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
 	// For INVALID, whether the arguments do not fit the function's parameters.
 	WrongArguments bool `protobuf:"varint,8,opt,name=wrong_arguments,json=wrongArguments,proto3" json:"wrong_arguments,omitempty"`
+	// For EXHAUSTED, whether an actor has reached its `max_waiting`. Clients retry such a call only if
+	// the caller has asked to wait for capacity.
+	ActorFull bool `protobuf:"varint,850,opt,name=actor_full,json=actorFull,proto3" json:"actor_full,omitempty"`
 	// For INVALID, the location of the fault in a workflow definition.
 	Location      *Location `protobuf:"bytes,110,opt,name=location,proto3" json:"location,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -16480,7 +16844,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16492,7 +16856,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16505,7 +16869,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -16564,6 +16928,13 @@ func (x *ErrorInfo) GetWrongArguments() bool {
 	return false
 }
 
+func (x *ErrorInfo) GetActorFull() bool {
+	if x != nil {
+		return x.ActorFull
+	}
+	return false
+}
+
 func (x *ErrorInfo) GetLocation() *Location {
 	if x != nil {
 		return x.Location
@@ -16589,7 +16960,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16601,7 +16972,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16614,7 +16985,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Location) GetPath() string {
@@ -16668,7 +17039,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16680,7 +17051,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16693,7 +17064,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -16874,7 +17245,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16886,7 +17257,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16899,7 +17270,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -16919,7 +17290,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16931,7 +17302,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16944,7 +17315,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -16955,19 +17326,21 @@ func (x *ChunkPut) GetWhole() bool {
 }
 
 type Enqueued struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	State         CallState              `protobuf:"varint,2,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
-	Duplicate     bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // the key was known, with the same content
-	Published     []byte                 `protobuf:"bytes,4,opt,name=published,proto3" json:"published,omitempty"`  // of a publish: JSON list of the calls that came of it
-	Dropped       bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`     // the call has ended, and its record is gone: a batch's, when all of its calls' are
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	State          CallState              `protobuf:"varint,2,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
+	Duplicate      bool                   `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`                                  // the key was known, with the same content
+	Published      []byte                 `protobuf:"bytes,4,opt,name=published,proto3" json:"published,omitempty"`                                   // of a publish: JSON list of the calls that came of it
+	Dropped        bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`                                      // the call has ended, and its record is gone: a batch's, when all of its calls' are
+	DroppedAnswers []string               `protobuf:"bytes,830,rep,name=dropped_answers,json=droppedAnswers,proto3" json:"dropped_answers,omitempty"` // of a durable call's rerun: up to 16 events whose answers it lacks
+	KeptAnswers    []string               `protobuf:"bytes,831,rep,name=kept_answers,json=keptAnswers,proto3" json:"kept_answers,omitempty"`          // likewise, those whose answers it reuses
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16979,7 +17352,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16992,7 +17365,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -17030,6 +17403,20 @@ func (x *Enqueued) GetDropped() bool {
 	return false
 }
 
+func (x *Enqueued) GetDroppedAnswers() []string {
+	if x != nil {
+		return x.DroppedAnswers
+	}
+	return nil
+}
+
+func (x *Enqueued) GetKeptAnswers() []string {
+	if x != nil {
+		return x.KeptAnswers
+	}
+	return nil
+}
+
 type Changed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -17042,7 +17429,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17054,7 +17441,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17067,7 +17454,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -17109,7 +17496,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17121,7 +17508,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17134,7 +17521,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -17162,7 +17549,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17174,7 +17561,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17187,7 +17574,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Completed) GetStale() bool {
@@ -17223,7 +17610,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17235,7 +17622,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17248,7 +17635,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -17296,7 +17683,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17308,7 +17695,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17321,7 +17708,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -17423,7 +17810,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17435,7 +17822,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17448,7 +17835,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Start) GetSession() string {
@@ -17751,7 +18138,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17763,7 +18150,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17776,7 +18163,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -17814,7 +18201,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17826,7 +18213,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17839,7 +18226,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Abort) GetSession() string {
@@ -17884,13 +18271,14 @@ type ImportActors struct {
 	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
 	ReplaceUntil  int64                  `protobuf:"varint,3,opt,name=replace_until,json=replaceUntil,proto3" json:"replace_until,omitempty"` // as in ImportRequest
 	Actors        []*ActorData           `protobuf:"bytes,4,rep,name=actors,proto3" json:"actors,omitempty"`
+	Together      bool                   `protobuf:"varint,5,opt,name=together,proto3" json:"together,omitempty"` // as in ImportRequest; from LevelIndexValues on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17902,7 +18290,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17915,7 +18303,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -17946,6 +18334,13 @@ func (x *ImportActors) GetActors() []*ActorData {
 	return nil
 }
 
+func (x *ImportActors) GetTogether() bool {
+	if x != nil {
+		return x.Together
+	}
+	return false
+}
+
 // ActorData is an actor as an export reads it, or as an import writes it.
 type ActorData struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -17957,13 +18352,14 @@ type ActorData struct {
 	Generation    uint64                 `protobuf:"varint,6,opt,name=generation,proto3" json:"generation,omitempty"` // import: the generation that has the earlier entries
 	Written       int64                  `protobuf:"varint,7,opt,name=written,proto3" json:"written,omitempty"`       // export: when the state or a reminder was last written
 	Taken         string                 `protobuf:"bytes,8,opt,name=taken,proto3" json:"taken,omitempty"`            // export: see ActorDataQuery.states
+	Holders       []string               `protobuf:"bytes,9,rep,name=holders,proto3" json:"holders,omitempty"`        // with taken: as in ImportResult
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17975,7 +18371,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17988,7 +18384,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -18047,6 +18443,13 @@ func (x *ActorData) GetTaken() string {
 	return ""
 }
 
+func (x *ActorData) GetHolders() []string {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
 type DueReminder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"` // without the class
@@ -18058,7 +18461,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18070,7 +18473,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18083,7 +18486,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -18114,14 +18517,16 @@ type ImportResult struct {
 	// For IMPORT_NOT_UNIQUE, the attribute whose value another actor has.
 	Attribute string `protobuf:"bytes,2,opt,name=attribute,proto3" json:"attribute,omitempty"`
 	// For IMPORT_STAGED, the generation that the actor's next request must name.
-	Generation    uint64 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`
+	Generation uint64 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`
+	// For IMPORT_NOT_UNIQUE in a dry run, the IDs of the actors that have its unique values.
+	Holders       []string `protobuf:"bytes,4,rep,name=holders,proto3" json:"holders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18133,7 +18538,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18146,7 +18551,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -18170,6 +18575,13 @@ func (x *ImportResult) GetGeneration() uint64 {
 	return 0
 }
 
+func (x *ImportResult) GetHolders() []string {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
 type ImportResults struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*ImportResult        `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
@@ -18179,7 +18591,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18191,7 +18603,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18204,7 +18616,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -18225,7 +18637,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18237,7 +18649,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18250,7 +18662,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -18278,7 +18690,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18290,7 +18702,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18303,7 +18715,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -18333,7 +18745,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18345,7 +18757,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18358,7 +18770,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -18390,7 +18802,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18402,7 +18814,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18415,7 +18827,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *MapInfo) GetName() string {
@@ -18462,7 +18874,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18474,7 +18886,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18487,7 +18899,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *MapRange) GetMap() string {
@@ -18552,7 +18964,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18564,7 +18976,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18577,7 +18989,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -18604,7 +19016,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18616,7 +19028,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18629,7 +19041,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -18649,7 +19061,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18661,7 +19073,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18674,7 +19086,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -18694,7 +19106,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18706,7 +19118,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18719,7 +19131,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -18738,7 +19150,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18750,7 +19162,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18763,7 +19175,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -18776,7 +19188,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18788,7 +19200,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18801,7 +19213,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -18830,7 +19242,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18842,7 +19254,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18855,7 +19267,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -18913,7 +19325,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18925,7 +19337,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18938,7 +19350,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *AppSocket) GetName() string {
@@ -18972,7 +19384,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18984,7 +19396,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18997,7 +19409,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -19041,7 +19453,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19053,7 +19465,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19066,7 +19478,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -19115,7 +19527,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19127,7 +19539,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19140,7 +19552,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -19217,7 +19629,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19229,7 +19641,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19242,7 +19654,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -19271,7 +19683,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19283,7 +19695,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19296,7 +19708,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -19316,7 +19728,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19328,7 +19740,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19341,7 +19753,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -19364,7 +19776,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19376,7 +19788,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19389,7 +19801,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -19432,7 +19844,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19444,7 +19856,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19457,7 +19869,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -19494,7 +19906,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"NamedValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\x82\x03\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x9b\x03\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -19513,13 +19925,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"attributes\x18\f \x01(\tR\n" +
 	"attributes\x12&\n" +
 	"\x05cause\x18\r \x01(\v2\x10.flow.v1.FailureR\x05cause\x12*\n" +
-	"\amembers\x18\x0e \x03(\v2\x10.flow.v1.FailureR\amembers\"q\n" +
+	"\amembers\x18\x0e \x03(\v2\x10.flow.v1.FailureR\amembers\x12\x17\n" +
+	"\x06misfit\x18\xaa\x06 \x01(\tR\x06misfit\"q\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xde\x17\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xbf\x18\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -19597,7 +20010,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18[ \x01(\x04R\x05items\x12\x1a\n" +
 	"\bappended\x18\\ \x01(\bR\bappended\x12\x18\n" +
 	"\astalled\x18] \x01(\tR\astalled\x12\x17\n" +
-	"\x06stalls\x18\xbc\x05 \x01(\rR\x06stalls\x12\x19\n" +
+	"\x06stalls\x18\xbc\x05 \x01(\rR\x06stalls\x12&\n" +
+	"\x0emethod_missing\x18\xd2\x06 \x01(\bR\rmethodMissing\x12\x17\n" +
+	"\x06misfit\x18\xaa\x06 \x01(\tR\x06misfit\x12\x1e\n" +
+	"\n" +
+	"misfit_tag\x18\xab\x06 \x01(\tR\tmisfitTag\x12\x19\n" +
 	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\x120\n" +
 	"\n" +
 	"last_error\x18\xbe\x05 \x01(\v2\x10.flow.v1.FailureR\tlastError\x12 \n" +
@@ -19700,7 +20117,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
 	"_timelimitB\v\n" +
-	"\t_deadline\"\xef\x01\n" +
+	"\t_deadline\"\x95\x02\n" +
 	"\aAwaited\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
@@ -19711,7 +20128,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bquestion\x18\a \x01(\fR\bquestion\x12\x1d\n" +
 	"\n" +
 	"has_schema\x18\b \x01(\bR\thasSchema\x12\x16\n" +
-	"\x06schema\x18\t \x01(\tR\x06schema\"\xe4\x05\n" +
+	"\x06schema\x18\t \x01(\tR\x06schema\x12$\n" +
+	"\rquestion_hash\x18\xbe\x06 \x01(\tR\fquestionHash\"\xe4\x05\n" +
 	"\aArrival\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -20061,7 +20479,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\x97\x06\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xd9\x06\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -20092,7 +20510,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amissing\x18\x91\x03 \x03(\tR\amissing\x12\x1e\n" +
 	"\n" +
 	"call_limit\x18\xf4\x03 \x01(\x05R\tcallLimit\x120\n" +
-	"\arouting\x18\x88\x04 \x01(\v2\x15.flow.v1.QueueRoutingR\arouting:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"\xc4\x01\n" +
+	"\arouting\x18\x88\x04 \x01(\v2\x15.flow.v1.QueueRoutingR\arouting\x12@\n" +
+	"\x0fmissing_methods\x18\xd2\x06 \x03(\v2\x16.flow.v1.MissingMethodR\x0emissingMethods:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"E\n" +
+	"\rMissingMethod\x12\x1a\n" +
+	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\"\xc4\x01\n" +
 	"\fQueueRouting\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12+\n" +
 	"\x06queues\x18\x02 \x03(\v2\x13.flow.v1.QueueRouteR\x06queues\x12'\n" +
@@ -20126,7 +20548,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xd3\t\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xf5\t\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -20165,7 +20587,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04kind\x18P \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12%\n" +
 	"\x04keys\x18Q \x01(\v2\x11.flow.v1.KeyRulesR\x04keys\x12\x16\n" +
 	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
-	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\"\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12 \n" +
+	"\vmax_waiting\x18\xd2\x06 \x01(\x03R\n" +
+	"maxWaiting\x12\"\n" +
 	"\fshared_limit\x18\xe4\x05 \x01(\tR\vsharedLimit\x12\x17\n" +
 	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused\x12\x15\n" +
 	"\x05alone\x18\xf4\x03 \x01(\bR\x05alone\x12\x1d\n" +
@@ -20399,7 +20823,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tadd_up_to\x18\a \x01(\rR\aaddUpTo\x12\x1b\n" +
 	"\tcreate_id\x18\b \x01(\tR\bcreateId\x12!\n" +
 	"\fcreate_state\x18\t \x01(\fR\vcreateState:\x15\x8a\xb5\x18\x11\b3\x10\x01\x18\x01 \x00*\areplaceB\r\n" +
-	"\v_expect_tag\"\xa0\x01\n" +
+	"\v_expect_tag\"\xed\x01\n" +
 	"\rDeclaredIndex\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x1c\n" +
 	"\tattribute\x18\x02 \x01(\tR\tattribute\x12\x16\n" +
@@ -20407,7 +20831,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\rdefault_value\x18\x04 \x01(\tR\fdefaultValue\x12\x1e\n" +
 	"\n" +
 	"undeclared\x18\x05 \x01(\bR\n" +
-	"undeclared\"p\n" +
+	"undeclared\x12\x1d\n" +
+	"\n" +
+	"value_type\x18\x06 \x01(\tR\tvalueType\x12,\n" +
+	"\x06loader\x18\a \x01(\v2\x14.flow.v1.IndexLoaderR\x06loader\"\x93\x01\n" +
+	"\vIndexLoader\x12\x16\n" +
+	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x18\n" +
+	"\asources\x18\x02 \x03(\tR\asources\x12 \n" +
+	"\vconstructed\x18\x03 \x01(\bR\vconstructed\x12\x18\n" +
+	"\ainitial\x18\x04 \x01(\tR\ainitial\x12\x16\n" +
+	"\x06method\x18\x05 \x01(\tR\x06method\"p\n" +
 	"\x10ConfigureIndexes\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x120\n" +
 	"\aindexes\x18\x02 \x03(\v2\x16.flow.v1.DeclaredIndexR\aindexes:\f\x8a\xb5\x18\b\bV\x10\x01\x18\x00 \x01\"X\n" +
@@ -20445,7 +20878,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xbb\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\x93\a\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xc5\a\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -20472,7 +20905,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tdiscarded\x18\x96\x06 \x03(\v2\x18.flow.v1.DiscardedAnswerR\tdiscarded\x12\x19\n" +
 	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x12\"\n" +
 	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranches\x12\"\n" +
-	"\fnew_branches\x18\xe4\x04 \x03(\tR\vnewBranchesB\a\n" +
+	"\fnew_branches\x18\xe4\x04 \x03(\tR\vnewBranches\x120\n" +
+	"\baccepted\x18\xbe\x06 \x03(\v2\x13.flow.v1.JournalRefR\bacceptedB\a\n" +
 	"\x05_base\"Z\n" +
 	"\bAskReply\x12\x10\n" +
 	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
@@ -20530,7 +20964,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18\x06 \x03(\fR\x05items\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\a \x01(\fR\n" +
-	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xe0\x02\n" +
+	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xa4\x03\n" +
 	"\tTurnInput\x12&\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x12.flow.v1.InputKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -20545,7 +20979,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	" \x01(\tR\x06reason\x12\x10\n" +
 	"\x03ask\x18\v \x01(\fR\x03ask\x12\x14\n" +
 	"\x05order\x18\f \x01(\x04R\x05order\x12\x17\n" +
-	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit\"\xb0\x03\n" +
+	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit\x12$\n" +
+	"\rquestion_hash\x18\xbe\x06 \x01(\tR\fquestionHash\x12\x1c\n" +
+	"\task_again\x18\xbf\x06 \x01(\bR\baskAgain\"\xc3\x04\n" +
 	"\x04Turn\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12*\n" +
@@ -20561,7 +20997,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"nextAnswer\x127\n" +
 	"\tdiscarded\x18\x96\x06 \x03(\v2\x18.flow.v1.DiscardedAnswerR\tdiscarded\x12\x19\n" +
 	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\x12\x19\n" +
-	"\apatches\x18\xe2\x04 \x03(\tR\apatches\"\xcf\x02\n" +
+	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x120\n" +
+	"\baccepted\x18\xbe\x06 \x03(\v2\x13.flow.v1.JournalRefR\baccepted\x12\"\n" +
+	"\fold_branches\x18\xbf\x06 \x03(\tR\voldBranches\x12\"\n" +
+	"\fnew_branches\x18\xc0\x06 \x03(\tR\vnewBranches\x12\x17\n" +
+	"\x06commit\x18\xc1\x06 \x01(\tR\x06commit\"\xae\x03\n" +
 	"\tTurnStart\x12!\n" +
 	"\x04turn\x18\x01 \x01(\v2\r.flow.v1.TurnR\x04turn\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\fR\x04seed\x12\x14\n" +
@@ -20573,7 +21013,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\rR\aversion\x12'\n" +
 	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\x12\x19\n" +
 	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\x12(\n" +
-	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\"\xe9\x01\n" +
+	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\x12$\n" +
+	"\rlists_awaited\x18\xbe\x06 \x01(\bR\flistsAwaited\x12\x19\n" +
+	"\aawaited\x18\xbf\x06 \x03(\tR\aawaited\x12\x1c\n" +
+	"\task_again\x18\xc0\x06 \x01(\bR\baskAgain\"\xe9\x01\n" +
 	"\tStepStart\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
@@ -20590,13 +21033,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"maxRetries\x12\x14\n" +
 	"\x05trace\x18\x05 \x01(\fR\x05trace\"*\n" +
 	"\x06Orphan\x12\x12\n" +
-	"\x04call\x18\x01 \x01(\fR\x04call:\f\x8a\xb5\x18\b\b7\x10\x01\x18\x00 \x01\"\xa7\x01\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call:\f\x8a\xb5\x18\b\b7\x10\x01\x18\x00 \x01\"\xc5\x01\n" +
 	"\tRerunCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x0e\n" +
 	"\x02of\x18\x02 \x01(\fR\x02of\x12\x1b\n" +
 	"\tfrom_turn\x18\x03 \x01(\rR\bfromTurn\x12\x1b\n" +
 	"\tsame_code\x18\x04 \x01(\bR\bsameCode\x12\x1c\n" +
-	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\xa0\x01\n" +
+	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\xbe\x01\n" +
 	"\n" +
 	"RewindCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
@@ -20604,13 +21048,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04from\x18\x03 \x01(\tR\x04from\x12!\n" +
 	"\fskip_current\x18\x04 \x01(\bR\vskipCurrent\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x10\n" +
-	"\x03key\x18\x06 \x01(\tR\x03key:\f\x8a\xb5\x18\b\bS\x10\x01\x18\x00 \x01\"{\n" +
+	"\x03key\x18\x06 \x01(\tR\x03key\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain:\f\x8a\xb5\x18\b\bS\x10\x01\x18\x00 \x01\"\x96\x01\n" +
 	"\n" +
 	"RewindPlan\x12\x18\n" +
 	"\askipped\x18\x01 \x01(\bR\askipped\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x1a\n" +
 	"\bchildren\x18\x03 \x01(\rR\bchildren\x12#\n" +
-	"\ropen_children\x18\x04 \x01(\rR\fopenChildren\"\xa3\x02\n" +
+	"\ropen_children\x18\x04 \x01(\rR\fopenChildren\x12\x19\n" +
+	"\aanswers\x18\xbe\x06 \x03(\tR\aanswers\"\xfa\x02\n" +
 	"\n" +
 	"RepairCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
@@ -20623,10 +21069,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tprocessor\x18\b \x01(\tR\tprocessor\x12\x18\n" +
 	"\aserving\x18\t \x01(\tR\aserving\x120\n" +
 	"\bchildren\x18\n" +
-	" \x03(\v2\x14.flow.v1.ChildCommitR\bchildren:\f\x8a\xb5\x18\b\bY\x10\x01\x18\x00 \x01\"9\n" +
+	" \x03(\v2\x14.flow.v1.ChildCommitR\bchildren\x12\x1c\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain\x12\x1e\n" +
+	"\n" +
+	"more_codes\x18\xbf\x06 \x03(\tR\tmoreCodes\x12\x17\n" +
+	"\x06failed\x18\xc0\x06 \x01(\bR\x06failed:\f\x8a\xb5\x18\b\bY\x10\x01\x18\x00 \x01\"9\n" +
 	"\vChildCommit\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x16\n" +
-	"\x06commit\x18\x02 \x01(\tR\x06commit\"\xd0\x01\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\"\xe7\x01\n" +
 	"\fRepairedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x13.flow.v1.CallRepairR\aoutcome\x12'\n" +
@@ -20634,7 +21084,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05rerun\x18\x04 \x01(\tR\x05rerun\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04from\x18\x06 \x01(\tR\x04from\x12\x16\n" +
-	"\x06socket\x18\a \x01(\tR\x06socket\"V\n" +
+	"\x06socket\x18\a \x01(\tR\x06socket\x12\x15\n" +
+	"\x05codes\x18\xbe\x06 \x03(\tR\x05codes\"V\n" +
 	"\bRetryNow\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x18\n" +
@@ -20764,7 +21215,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04node\x18\x04 \x01(\tR\x04node\x12\x18\n" +
 	"\alimited\x18\x05 \x01(\bR\alimited\x12\x18\n" +
-	"\achecked\x18\x06 \x01(\x04R\achecked\"\xb0\x03\n" +
+	"\achecked\x18\x06 \x01(\x04R\achecked\"\xd4\x03\n" +
 	"\bFunction\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03doc\x18\x02 \x01(\tR\x03doc\x12\x16\n" +
@@ -20778,7 +21229,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bsettings\x18\x17 \x03(\v2\x10.flow.v1.SettingR\bsettings\x12\x18\n" +
 	"\aretired\x18\x18 \x01(\bR\aretired\x12*\n" +
 	"\awebhook\x18\x19 \x01(\v2\x10.flow.v1.WebhookR\awebhook\x12\"\n" +
-	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\x19\n" +
+	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\"\n" +
+	"\fstate_schema\x18\xaa\x06 \x01(\tR\vstateSchema\x12\x19\n" +
 	"\aedition\x18\x8c\x01 \x01(\rR\aedition\x12*\n" +
 	"\x10node_concurrency\x18\xf4\x03 \x01(\x05R\x0fnodeConcurrency\"\xa2\x01\n" +
 	"\tParameter\x12\x12\n" +
@@ -20937,7 +21389,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12,\n" +
 	"\breplicas\x18\x02 \x03(\v2\x10.flow.v1.ReplicaR\breplicas\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x04R\aversion\x12)\n" +
-	"\x10preferred_leader\x18d \x01(\tR\x0fpreferredLeader\"\x9a\x02\n" +
+	"\x10preferred_leader\x18d \x01(\tR\x0fpreferredLeader\"\xba\x02\n" +
 	"\tErrorInfo\x12&\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x12.flow.v1.ErrorKindR\x04kind\x12\x0e\n" +
 	"\x02op\x18\x02 \x01(\tR\x02op\x12\x18\n" +
@@ -20947,7 +21399,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06leader\x18\x06 \x01(\tR\x06leader\x12\x1f\n" +
 	"\vretry_after\x18\a \x01(\x03R\n" +
 	"retryAfter\x12'\n" +
-	"\x0fwrong_arguments\x18\b \x01(\bR\x0ewrongArguments\x12-\n" +
+	"\x0fwrong_arguments\x18\b \x01(\bR\x0ewrongArguments\x12\x1e\n" +
+	"\n" +
+	"actor_full\x18\xd2\x06 \x01(\bR\tactorFull\x12-\n" +
 	"\blocation\x18n \x01(\v2\x11.flow.v1.LocationR\blocation\"`\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
@@ -20970,13 +21424,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aReplies\x12(\n" +
 	"\areplies\x18\x01 \x03(\v2\x0e.flow.v1.ReplyR\areplies\" \n" +
 	"\bChunkPut\x12\x14\n" +
-	"\x05whole\x18\x01 \x01(\bR\x05whole\"\x9a\x01\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xe8\x01\n" +
 	"\bEnqueued\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12(\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12\x1c\n" +
 	"\tpublished\x18\x04 \x01(\fR\tpublished\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"\xac\x01\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\x12(\n" +
+	"\x0fdropped_answers\x18\xbe\x06 \x03(\tR\x0edroppedAnswers\x12\"\n" +
+	"\fkept_answers\x18\xbf\x06 \x03(\tR\vkeptAnswers\"\xac\x01\n" +
 	"\aChanged\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x123\n" +
@@ -21064,12 +21520,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x18\n" +
-	"\arequeue\x18\x05 \x01(\bR\arequeue:\x04\x90\xb5\x18\x01\"\xa1\x01\n" +
+	"\arequeue\x18\x05 \x01(\bR\arequeue:\x04\x90\xb5\x18\x01\"\xbd\x01\n" +
 	"\fImportActors\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12#\n" +
 	"\rreplace_until\x18\x03 \x01(\x03R\freplaceUntil\x12*\n" +
-	"\x06actors\x18\x04 \x03(\v2\x12.flow.v1.ActorDataR\x06actors:\f\x8a\xb5\x18\b\b^\x10\x01\x18\x01 \x00\"\xfc\x01\n" +
+	"\x06actors\x18\x04 \x03(\v2\x12.flow.v1.ActorDataR\x06actors\x12\x1a\n" +
+	"\btogether\x18\x05 \x01(\bR\btogether:\f\x8a\xb5\x18\b\b^\x10\x01\x18\x01 \x00\"\x96\x02\n" +
 	"\tActorData\x12\x19\n" +
 	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x122\n" +
@@ -21080,17 +21537,19 @@ const file_messages_commands_proto_rawDesc = "" +
 	"generation\x18\x06 \x01(\x04R\n" +
 	"generation\x12\x18\n" +
 	"\awritten\x18\a \x01(\x03R\awritten\x12\x14\n" +
-	"\x05taken\x18\b \x01(\tR\x05taken\"M\n" +
+	"\x05taken\x18\b \x01(\tR\x05taken\x12\x18\n" +
+	"\aholders\x18\t \x03(\tR\aholders\"M\n" +
 	"\vDueReminder\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03due\x18\x02 \x01(\x03R\x03due\x12\x14\n" +
-	"\x05every\x18\x03 \x01(\x03R\x05every\"~\n" +
+	"\x05every\x18\x03 \x01(\x03R\x05every\"\x98\x01\n" +
 	"\fImportResult\x120\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x16.flow.v1.ImportOutcomeR\aoutcome\x12\x1c\n" +
 	"\tattribute\x18\x02 \x01(\tR\tattribute\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x03 \x01(\x04R\n" +
-	"generation\"@\n" +
+	"generation\x12\x18\n" +
+	"\aholders\x18\x04 \x03(\tR\aholders\"@\n" +
 	"\rImportResults\x12/\n" +
 	"\aresults\x18\x01 \x03(\v2\x15.flow.v1.ImportResultR\aresults\"D\n" +
 	"\fImportCounts\x12\x18\n" +
@@ -21310,7 +21769,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 13)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 216)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 218)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -21384,175 +21843,177 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ClockGap)(nil),            // 69: flow.v1.ClockGap
 	(*SetDiskHold)(nil),         // 70: flow.v1.SetDiskHold
 	(*ConfigureProcessor)(nil),  // 71: flow.v1.ConfigureProcessor
-	(*QueueRouting)(nil),        // 72: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 73: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 74: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 75: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 76: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 77: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 78: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 79: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 80: flow.v1.ScheduleState
-	(*Leap)(nil),                // 81: flow.v1.Leap
-	(*FireSchedule)(nil),        // 82: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 83: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 84: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 85: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 86: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 87: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 88: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 89: flow.v1.Backfill
-	(*Ticked)(nil),              // 90: flow.v1.Ticked
-	(*Retention)(nil),           // 91: flow.v1.Retention
-	(*PlugTo)(nil),              // 92: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 93: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 94: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 95: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 96: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 97: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 98: flow.v1.Ingest
-	(*IngestItem)(nil),          // 99: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 100: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 101: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 102: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 103: flow.v1.Deliver
-	(*Parcel)(nil),              // 104: flow.v1.Parcel
-	(*Delivered)(nil),           // 105: flow.v1.Delivered
-	(*KeyRules)(nil),            // 106: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 107: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 108: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 109: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 110: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 111: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 112: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 113: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 114: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 115: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 116: flow.v1.RemoveClass
-	(*Changes)(nil),             // 117: flow.v1.Changes
-	(*AskReply)(nil),            // 118: flow.v1.AskReply
-	(*JournalRef)(nil),          // 119: flow.v1.JournalRef
-	(*Reminder)(nil),            // 120: flow.v1.Reminder
-	(*Request)(nil),             // 121: flow.v1.Request
-	(*SendCall)(nil),            // 122: flow.v1.SendCall
-	(*AppendItems)(nil),         // 123: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 124: flow.v1.TurnInput
-	(*Turn)(nil),                // 125: flow.v1.Turn
-	(*TurnStart)(nil),           // 126: flow.v1.TurnStart
-	(*StepStart)(nil),           // 127: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 128: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 129: flow.v1.Orphan
-	(*RerunCall)(nil),           // 130: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 131: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 132: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 133: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 134: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 135: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 136: flow.v1.RetryNow
-	(*Resolution)(nil),          // 137: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 138: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 139: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 140: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 141: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 142: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 143: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 144: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 145: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 146: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 147: flow.v1.Found
-	(*NodeInfo)(nil),            // 148: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 149: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 150: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 151: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 152: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 153: flow.v1.EndRepair
-	(*SetForming)(nil),          // 154: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 155: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 156: flow.v1.Rebalance
-	(*Create)(nil),              // 157: flow.v1.Create
-	(*By)(nil),                  // 158: flow.v1.By
-	(*Function)(nil),            // 159: flow.v1.Function
-	(*Parameter)(nil),           // 160: flow.v1.Parameter
-	(*Update)(nil),              // 161: flow.v1.Update
-	(*Delete)(nil),              // 162: flow.v1.Delete
-	(*StoreCommit)(nil),         // 163: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 164: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 165: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 166: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 167: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 168: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 169: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 170: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 171: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 172: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 173: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 174: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 175: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 176: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 177: flow.v1.SocketPlace
-	(*Point)(nil),               // 178: flow.v1.Point
-	(*ModelChange)(nil),         // 179: flow.v1.ModelChange
-	(*Report)(nil),              // 180: flow.v1.Report
-	(*DeploymentReport)(nil),    // 181: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 182: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 183: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 184: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 185: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 186: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 187: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 188: flow.v1.ErrorInfo
-	(*Location)(nil),            // 189: flow.v1.Location
-	(*Reply)(nil),               // 190: flow.v1.Reply
-	(*Replies)(nil),             // 191: flow.v1.Replies
-	(*ChunkPut)(nil),            // 192: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 193: flow.v1.Enqueued
-	(*Changed)(nil),             // 194: flow.v1.Changed
-	(*Deliveries)(nil),          // 195: flow.v1.Deliveries
-	(*Completed)(nil),           // 196: flow.v1.Completed
-	(*CallReply)(nil),           // 197: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 198: flow.v1.DeadLetter
-	(*Start)(nil),               // 199: flow.v1.Start
-	(*Spacing)(nil),             // 200: flow.v1.Spacing
-	(*Abort)(nil),               // 201: flow.v1.Abort
-	(*ImportActors)(nil),        // 202: flow.v1.ImportActors
-	(*ActorData)(nil),           // 203: flow.v1.ActorData
-	(*DueReminder)(nil),         // 204: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 205: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 206: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 207: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 208: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 209: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 210: flow.v1.MapInfo
-	(*MapRange)(nil),            // 211: flow.v1.MapRange
-	(*MapPage)(nil),             // 212: flow.v1.MapPage
-	(*Notified)(nil),            // 213: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 214: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 215: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 216: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 217: flow.v1.Ended
-	(*Manifest)(nil),            // 218: flow.v1.Manifest
-	(*AppSocket)(nil),           // 219: flow.v1.AppSocket
-	(*Progress)(nil),            // 220: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 221: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 222: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 223: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 224: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 225: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 226: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 227: flow.v1.LeaseBlobs
-	nil,                         // 228: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 229: flow.v1.FunctionKind
-	(*Code)(nil),                // 230: flow.v1.Code
-	(*ExternalCode)(nil),        // 231: flow.v1.ExternalCode
-	(*Object)(nil),              // 232: flow.v1.Object
-	(*Setting)(nil),             // 233: flow.v1.Setting
-	(*Webhook)(nil),             // 234: flow.v1.Webhook
-	(ArgumentKind)(0),           // 235: flow.v1.ArgumentKind
-	(Kind)(0),                   // 236: flow.v1.Kind
-	(*StoredCommit)(nil),        // 237: flow.v1.StoredCommit
-	(*Socket)(nil),              // 238: flow.v1.Socket
-	(*BuildProblem)(nil),        // 239: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 240: flow.v1.BackupStatus
+	(*MissingMethod)(nil),       // 72: flow.v1.MissingMethod
+	(*QueueRouting)(nil),        // 73: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 74: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 75: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 76: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 77: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 78: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 79: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 80: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 81: flow.v1.ScheduleState
+	(*Leap)(nil),                // 82: flow.v1.Leap
+	(*FireSchedule)(nil),        // 83: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 84: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 85: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 86: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 87: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 88: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 89: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 90: flow.v1.Backfill
+	(*Ticked)(nil),              // 91: flow.v1.Ticked
+	(*Retention)(nil),           // 92: flow.v1.Retention
+	(*PlugTo)(nil),              // 93: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 94: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 95: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 96: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 97: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 98: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 99: flow.v1.Ingest
+	(*IngestItem)(nil),          // 100: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 101: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 102: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 103: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 104: flow.v1.Deliver
+	(*Parcel)(nil),              // 105: flow.v1.Parcel
+	(*Delivered)(nil),           // 106: flow.v1.Delivered
+	(*KeyRules)(nil),            // 107: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 108: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 109: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 110: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 111: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 112: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 113: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 114: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 115: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 116: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 117: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 118: flow.v1.RemoveClass
+	(*Changes)(nil),             // 119: flow.v1.Changes
+	(*AskReply)(nil),            // 120: flow.v1.AskReply
+	(*JournalRef)(nil),          // 121: flow.v1.JournalRef
+	(*Reminder)(nil),            // 122: flow.v1.Reminder
+	(*Request)(nil),             // 123: flow.v1.Request
+	(*SendCall)(nil),            // 124: flow.v1.SendCall
+	(*AppendItems)(nil),         // 125: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 126: flow.v1.TurnInput
+	(*Turn)(nil),                // 127: flow.v1.Turn
+	(*TurnStart)(nil),           // 128: flow.v1.TurnStart
+	(*StepStart)(nil),           // 129: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 130: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 131: flow.v1.Orphan
+	(*RerunCall)(nil),           // 132: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 133: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 134: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 135: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 136: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 137: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 138: flow.v1.RetryNow
+	(*Resolution)(nil),          // 139: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 140: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 141: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 142: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 143: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 144: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 145: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 146: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 147: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 148: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 149: flow.v1.Found
+	(*NodeInfo)(nil),            // 150: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 151: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 152: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 153: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 154: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 155: flow.v1.EndRepair
+	(*SetForming)(nil),          // 156: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 157: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 158: flow.v1.Rebalance
+	(*Create)(nil),              // 159: flow.v1.Create
+	(*By)(nil),                  // 160: flow.v1.By
+	(*Function)(nil),            // 161: flow.v1.Function
+	(*Parameter)(nil),           // 162: flow.v1.Parameter
+	(*Update)(nil),              // 163: flow.v1.Update
+	(*Delete)(nil),              // 164: flow.v1.Delete
+	(*StoreCommit)(nil),         // 165: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 166: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 167: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 168: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 169: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 170: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 171: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 172: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 173: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 174: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 175: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 176: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 177: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 178: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 179: flow.v1.SocketPlace
+	(*Point)(nil),               // 180: flow.v1.Point
+	(*ModelChange)(nil),         // 181: flow.v1.ModelChange
+	(*Report)(nil),              // 182: flow.v1.Report
+	(*DeploymentReport)(nil),    // 183: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 184: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 185: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 186: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 187: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 188: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 189: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 190: flow.v1.ErrorInfo
+	(*Location)(nil),            // 191: flow.v1.Location
+	(*Reply)(nil),               // 192: flow.v1.Reply
+	(*Replies)(nil),             // 193: flow.v1.Replies
+	(*ChunkPut)(nil),            // 194: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 195: flow.v1.Enqueued
+	(*Changed)(nil),             // 196: flow.v1.Changed
+	(*Deliveries)(nil),          // 197: flow.v1.Deliveries
+	(*Completed)(nil),           // 198: flow.v1.Completed
+	(*CallReply)(nil),           // 199: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 200: flow.v1.DeadLetter
+	(*Start)(nil),               // 201: flow.v1.Start
+	(*Spacing)(nil),             // 202: flow.v1.Spacing
+	(*Abort)(nil),               // 203: flow.v1.Abort
+	(*ImportActors)(nil),        // 204: flow.v1.ImportActors
+	(*ActorData)(nil),           // 205: flow.v1.ActorData
+	(*DueReminder)(nil),         // 206: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 207: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 208: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 209: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 210: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 211: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 212: flow.v1.MapInfo
+	(*MapRange)(nil),            // 213: flow.v1.MapRange
+	(*MapPage)(nil),             // 214: flow.v1.MapPage
+	(*Notified)(nil),            // 215: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 216: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 217: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 218: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 219: flow.v1.Ended
+	(*Manifest)(nil),            // 220: flow.v1.Manifest
+	(*AppSocket)(nil),           // 221: flow.v1.AppSocket
+	(*Progress)(nil),            // 222: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 223: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 224: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 225: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 226: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 227: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 228: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 229: flow.v1.LeaseBlobs
+	nil,                         // 230: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 231: flow.v1.FunctionKind
+	(*Code)(nil),                // 232: flow.v1.Code
+	(*ExternalCode)(nil),        // 233: flow.v1.ExternalCode
+	(*Object)(nil),              // 234: flow.v1.Object
+	(*Setting)(nil),             // 235: flow.v1.Setting
+	(*Webhook)(nil),             // 236: flow.v1.Webhook
+	(ArgumentKind)(0),           // 237: flow.v1.ArgumentKind
+	(Kind)(0),                   // 238: flow.v1.Kind
+	(*StoredCommit)(nil),        // 239: flow.v1.StoredCommit
+	(*Socket)(nil),              // 240: flow.v1.Socket
+	(*BuildProblem)(nil),        // 241: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 242: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -21566,9 +22027,9 @@ var file_messages_commands_proto_depIdxs = []int32{
 	24,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	42,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	229, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	231, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	15,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
-	220, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	222, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	23,  // 14: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	23,  // 16: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
@@ -21582,7 +22043,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	23,  // 24: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
 	18,  // 25: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
 	18,  // 26: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
-	91,  // 27: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	92,  // 27: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	29,  // 28: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	13,  // 29: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	18,  // 30: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
@@ -21613,189 +22074,193 @@ var file_messages_commands_proto_depIdxs = []int32{
 	13,  // 55: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	23,  // 56: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
 	18,  // 57: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	104, // 58: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	105, // 58: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 59: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
 	61,  // 60: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 61: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	15,  // 62: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	14,  // 63: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	117, // 64: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	119, // 64: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	64,  // 65: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	220, // 66: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	222, // 66: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	63,  // 67: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	230, // 68: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	74,  // 69: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	72,  // 70: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	73,  // 71: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	73,  // 72: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	230, // 73: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	92,  // 74: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	93,  // 75: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	160, // 76: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	91,  // 77: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	79,  // 78: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	229, // 79: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	106, // 80: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	79,  // 81: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	81,  // 82: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	13,  // 83: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	84,  // 84: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	13,  // 85: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	83,  // 86: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	87,  // 87: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	84,  // 88: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	83,  // 89: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	188, // 90: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	96,  // 91: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	99,  // 92: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	26,  // 93: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	55,  // 94: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	32,  // 95: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	99,  // 96: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	104, // 97: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	109, // 98: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	158, // 99: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	112, // 100: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	158, // 101: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	121, // 102: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	120, // 103: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	208, // 104: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	24,  // 105: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	13,  // 106: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	119, // 107: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	119, // 108: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	119, // 109: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	118, // 110: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	52,  // 111: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	15,  // 112: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 113: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	13,  // 114: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	23,  // 115: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	15,  // 116: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	26,  // 117: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	19,  // 118: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 119: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 120: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	15,  // 121: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	124, // 122: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	121, // 123: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	52,  // 124: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	125, // 125: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	125, // 126: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	127, // 127: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	229, // 128: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	128, // 129: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	18,  // 130: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	26,  // 131: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	134, // 132: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 133: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	132, // 134: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	142, // 135: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	158, // 136: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	148, // 137: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	228, // 138: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	231, // 139: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	231, // 140: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	148, // 141: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	232, // 142: flow.v1.Create.object:type_name -> flow.v1.Object
-	159, // 143: flow.v1.Create.functions:type_name -> flow.v1.Function
-	219, // 144: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	158, // 145: flow.v1.Create.by:type_name -> flow.v1.By
-	160, // 146: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	229, // 147: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	233, // 148: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	234, // 149: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	235, // 150: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	236, // 151: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	232, // 152: flow.v1.Update.object:type_name -> flow.v1.Object
-	159, // 153: flow.v1.Update.functions:type_name -> flow.v1.Function
-	219, // 154: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	158, // 155: flow.v1.Update.by:type_name -> flow.v1.By
-	168, // 156: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	236, // 157: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	158, // 158: flow.v1.Delete.by:type_name -> flow.v1.By
-	237, // 159: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	158, // 160: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	158, // 161: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	158, // 162: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	236, // 163: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	207, // 164: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	158, // 165: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	188, // 166: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	238, // 167: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	238, // 168: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	168, // 169: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	158, // 170: flow.v1.Rollback.by:type_name -> flow.v1.By
-	158, // 171: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	174, // 172: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	179, // 173: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	158, // 174: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	177, // 175: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	178, // 176: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	157, // 177: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	161, // 178: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	162, // 179: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	181, // 180: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	232, // 181: flow.v1.Report.workers:type_name -> flow.v1.Object
-	218, // 182: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	239, // 183: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	218, // 184: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	186, // 185: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	240, // 186: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	186, // 187: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 188: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	189, // 189: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	188, // 190: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	193, // 191: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	194, // 192: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	196, // 193: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	197, // 194: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	191, // 195: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	192, // 196: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	206, // 197: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	90,  // 198: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	223, // 199: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	190, // 200: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 201: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	232, // 202: flow.v1.Changed.object:type_name -> flow.v1.Object
-	195, // 203: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	232, // 204: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 205: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	17,  // 206: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	132, // 207: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	135, // 208: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	17,  // 209: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	13,  // 210: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	11,  // 211: flow.v1.Start.again:type_name -> flow.v1.Again
-	230, // 212: flow.v1.Start.code:type_name -> flow.v1.Code
-	229, // 213: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	126, // 214: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	210, // 215: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	18,  // 216: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	200, // 217: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	203, // 218: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	204, // 219: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	208, // 220: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	12,  // 221: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	205, // 222: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	209, // 223: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	209, // 224: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	80,  // 225: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	17,  // 226: flow.v1.Ended.call:type_name -> flow.v1.Call
-	159, // 227: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	219, // 228: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	218, // 229: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	238, // 230: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	221, // 231: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	221, // 232: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	222, // 233: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	222, // 234: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	222, // 235: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	236, // [236:236] is the sub-list for method output_type
-	236, // [236:236] is the sub-list for method input_type
-	236, // [236:236] is the sub-list for extension type_name
-	236, // [236:236] is the sub-list for extension extendee
-	0,   // [0:236] is the sub-list for field type_name
+	232, // 68: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	75,  // 69: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	73,  // 70: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	72,  // 71: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
+	74,  // 72: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	74,  // 73: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	232, // 74: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	93,  // 75: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	94,  // 76: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	162, // 77: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	92,  // 78: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	80,  // 79: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	231, // 80: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	107, // 81: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	80,  // 82: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	82,  // 83: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	13,  // 84: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	85,  // 85: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	13,  // 86: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	84,  // 87: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	88,  // 88: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	85,  // 89: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	84,  // 90: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	190, // 91: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	97,  // 92: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	100, // 93: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	26,  // 94: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	55,  // 95: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	32,  // 96: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	100, // 97: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	105, // 98: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	111, // 99: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	110, // 100: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	160, // 101: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	114, // 102: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	160, // 103: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	123, // 104: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	122, // 105: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	210, // 106: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	24,  // 107: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	13,  // 108: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	121, // 109: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	121, // 110: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	121, // 111: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	120, // 112: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	52,  // 113: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	121, // 114: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	15,  // 115: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 116: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	13,  // 117: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	23,  // 118: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	15,  // 119: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	26,  // 120: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	19,  // 121: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 122: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 123: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	15,  // 124: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	126, // 125: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	123, // 126: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	52,  // 127: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	121, // 128: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	127, // 129: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	127, // 130: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	129, // 131: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	231, // 132: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	130, // 133: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	18,  // 134: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	26,  // 135: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	136, // 136: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 137: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	134, // 138: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	144, // 139: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	160, // 140: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	150, // 141: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	230, // 142: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	233, // 143: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	233, // 144: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	150, // 145: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	234, // 146: flow.v1.Create.object:type_name -> flow.v1.Object
+	161, // 147: flow.v1.Create.functions:type_name -> flow.v1.Function
+	221, // 148: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	160, // 149: flow.v1.Create.by:type_name -> flow.v1.By
+	162, // 150: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	231, // 151: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	235, // 152: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	236, // 153: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	237, // 154: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	238, // 155: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	234, // 156: flow.v1.Update.object:type_name -> flow.v1.Object
+	161, // 157: flow.v1.Update.functions:type_name -> flow.v1.Function
+	221, // 158: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	160, // 159: flow.v1.Update.by:type_name -> flow.v1.By
+	170, // 160: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	238, // 161: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	160, // 162: flow.v1.Delete.by:type_name -> flow.v1.By
+	239, // 163: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	160, // 164: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	160, // 165: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	160, // 166: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	238, // 167: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	209, // 168: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	160, // 169: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	190, // 170: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	240, // 171: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	240, // 172: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	170, // 173: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	160, // 174: flow.v1.Rollback.by:type_name -> flow.v1.By
+	160, // 175: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	176, // 176: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	181, // 177: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	160, // 178: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	179, // 179: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	180, // 180: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	159, // 181: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	163, // 182: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	164, // 183: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	183, // 184: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	234, // 185: flow.v1.Report.workers:type_name -> flow.v1.Object
+	220, // 186: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	241, // 187: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	220, // 188: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	188, // 189: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	242, // 190: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	188, // 191: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 192: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	191, // 193: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	190, // 194: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	195, // 195: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	196, // 196: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	198, // 197: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	199, // 198: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	193, // 199: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	194, // 200: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	208, // 201: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	91,  // 202: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	225, // 203: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	192, // 204: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 205: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	234, // 206: flow.v1.Changed.object:type_name -> flow.v1.Object
+	197, // 207: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	234, // 208: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 209: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	17,  // 210: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	134, // 211: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	137, // 212: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	17,  // 213: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	13,  // 214: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 215: flow.v1.Start.again:type_name -> flow.v1.Again
+	232, // 216: flow.v1.Start.code:type_name -> flow.v1.Code
+	231, // 217: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	128, // 218: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	212, // 219: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	18,  // 220: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	202, // 221: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	205, // 222: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	206, // 223: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	210, // 224: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	12,  // 225: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	207, // 226: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	211, // 227: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	211, // 228: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	81,  // 229: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	17,  // 230: flow.v1.Ended.call:type_name -> flow.v1.Call
+	161, // 231: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	221, // 232: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	220, // 233: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	240, // 234: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	223, // 235: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	223, // 236: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	224, // 237: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	224, // 238: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	224, // 239: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	240, // [240:240] is the sub-list for method output_type
+	240, // [240:240] is the sub-list for method input_type
+	240, // [240:240] is the sub-list for extension type_name
+	240, // [240:240] is the sub-list for extension extendee
+	0,   // [0:240] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -21808,24 +22273,24 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[10].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[29].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[38].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[65].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[72].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[66].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[73].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[101].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[104].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[108].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[166].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[96].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[103].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[106].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[110].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[168].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[177].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[179].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -21843,7 +22308,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      13,
-			NumMessages:   216,
+			NumMessages:   218,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

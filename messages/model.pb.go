@@ -1152,7 +1152,10 @@ type Processor struct {
 	CallTarget int32 `protobuf:"varint,502,opt,name=call_target,json=callTarget,proto3" json:"call_target,omitempty"`
 	// How long calls can wait for a socket that the processor's code does not declare yet, in
 	// milliseconds from the socket's first call. If 0, such calls are rejected.
-	WaitForCode   int64 `protobuf:"varint,530,opt,name=wait_for_code,json=waitForCode,proto3" json:"wait_for_code,omitempty"`
+	WaitForCode int64 `protobuf:"varint,530,opt,name=wait_for_code,json=waitForCode,proto3" json:"wait_for_code,omitempty"`
+	// If true, an actor's method that the current version lacks runs on the newest ready version that
+	// has it. It applies only to external nodes. Requires feature level 14.
+	MixedMethods  bool `protobuf:"varint,850,opt,name=mixed_methods,json=mixedMethods,proto3" json:"mixed_methods,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1817,6 +1820,13 @@ func (x *Processor) GetWaitForCode() int64 {
 	return 0
 }
 
+func (x *Processor) GetMixedMethods() bool {
+	if x != nil {
+		return x.MixedMethods
+	}
+	return false
+}
+
 // The trial of a new commit on a share of a processor's runs.
 type CanaryRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2402,7 +2412,7 @@ type Socket struct {
 	KeyConcurrency int32 `protobuf:"varint,161,opt,name=key_concurrency,json=keyConcurrency,proto3" json:"key_concurrency,omitempty"`
 	// The rate limit for each key, as `N/s`, `N/m` or `N/h`. If empty, there is no limit.
 	KeyRate string `protobuf:"bytes,162,opt,name=key_rate,json=keyRate,proto3" json:"key_rate,omitempty"`
-	// The maximum number of waiting calls for each key. If 0, there is no limit.
+	// The maximum number of waiting calls for each key or actor. If 0, there is no limit.
 	MaxWaiting int64 `protobuf:"varint,163,opt,name=max_waiting,json=maxWaiting,proto3" json:"max_waiting,omitempty"`
 	// What happens to a new call when its key is at the concurrency limit. With `wait` (the default),
 	// the new call waits. With `join`, it shares the outcome of the unfinished call. With `replace`,
@@ -2960,6 +2970,8 @@ type Task struct {
 	// A JSON Schema (2020-12) of the function's named arguments, derived from its signature and its
 	// docstring. It describes the input, and calls are not validated against it.
 	InputSchema string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
+	// A JSON Schema of the stored fields and maps of an actor class. Only one method of each class has it.
+	StateSchema string `protobuf:"bytes,810,opt,name=state_schema,json=stateSchema,proto3" json:"state_schema,omitempty"`
 	// The edition in the `[tool.elasticcode]` table of the function's project. 0 if the project has
 	// no such table, in which case it uses edition 1.
 	Edition       uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
@@ -3084,6 +3096,13 @@ func (x *Task) GetWebhook() *Webhook {
 func (x *Task) GetInputSchema() string {
 	if x != nil {
 		return x.InputSchema
+	}
+	return ""
+}
+
+func (x *Task) GetStateSchema() string {
+	if x != nil {
+		return x.StateSchema
 	}
 	return ""
 }
@@ -6482,7 +6501,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\x8a\x1a\n" +
+	"\"\xb6\x1a\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -6586,7 +6605,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tnode_cpus\x18\xf5\x03 \x01(\x05R\bnodeCpus\x12 \n" +
 	"\vcall_target\x18\xf6\x03 \x01(\x05R\n" +
 	"callTarget\x12)\n" +
-	"\rwait_for_code\x18\x92\x04 \x01(\x03B\x04\x98\xb5\x18\x01R\vwaitForCode\x1a<\n" +
+	"\rwait_for_code\x18\x92\x04 \x01(\x03B\x04\x98\xb5\x18\x01R\vwaitForCode\x12*\n" +
+	"\rmixed_methods\x18\xd2\x06 \x01(\bB\x04\x98\xb5\x18\x01R\fmixedMethods\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
@@ -6713,7 +6733,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tprocessor\x18\x06 \x01(\tR\tprocessor\x12&\n" +
 	"\vdescription\x18\a \x01(\tB\x04\x98\xb5\x18\x01R\vdescription\x12\x14\n" +
 	"\x05added\x18\b \x01(\x04R\x05added\x12\x14\n" +
-	"\x05place\x18\t \x01(\rR\x05place\"\xa4\x03\n" +
+	"\x05place\x18\t \x01(\rR\x05place\"\xc8\x03\n" +
 	"\x04Task\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06module\x18\x02 \x01(\tR\x06module\x12\x18\n" +
@@ -6728,7 +6748,8 @@ const file_messages_model_proto_rawDesc = "" +
 	" \x03(\v2\x10.flow.v1.SettingR\bsettings\x12\x18\n" +
 	"\aretired\x18\v \x01(\bR\aretired\x12*\n" +
 	"\awebhook\x18\f \x01(\v2\x10.flow.v1.WebhookR\awebhook\x12\"\n" +
-	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\x19\n" +
+	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\"\n" +
+	"\fstate_schema\x18\xaa\x06 \x01(\tR\vstateSchema\x12\x19\n" +
 	"\aedition\x18\x8c\x01 \x01(\rR\aedition\"i\n" +
 	"\aWebhook\x12\x16\n" +
 	"\x06verify\x18\x01 \x01(\tR\x06verify\x12\x18\n" +

@@ -23,6 +23,126 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// ReadFallback is the reason why a read becomes an ordinary call.
+type ReadFallback int32
+
+const (
+	ReadFallback_FALLBACK_NONE      ReadFallback = 0
+	ReadFallback_FALLBACK_LEVEL     ReadFallback = 1 // the network is below LevelReads
+	ReadFallback_FALLBACK_NO_WORKER ReadFallback = 2
+	ReadFallback_FALLBACK_PAUSED    ReadFallback = 3
+	ReadFallback_FALLBACK_LIMIT     ReadFallback = 4 // a rate limit, a shared limit or an ordered socket
+	ReadFallback_FALLBACK_BLOBS     ReadFallback = 5 // stored blobs or large values
+	ReadFallback_FALLBACK_OUTDATED  ReadFallback = 6 // writes have outdated its maps too often
+	ReadFallback_FALLBACK_EFFECT    ReadFallback = 7 // the method has snoozed, emitted an item or returned a workflow
+)
+
+// Enum value maps for ReadFallback.
+var (
+	ReadFallback_name = map[int32]string{
+		0: "FALLBACK_NONE",
+		1: "FALLBACK_LEVEL",
+		2: "FALLBACK_NO_WORKER",
+		3: "FALLBACK_PAUSED",
+		4: "FALLBACK_LIMIT",
+		5: "FALLBACK_BLOBS",
+		6: "FALLBACK_OUTDATED",
+		7: "FALLBACK_EFFECT",
+	}
+	ReadFallback_value = map[string]int32{
+		"FALLBACK_NONE":      0,
+		"FALLBACK_LEVEL":     1,
+		"FALLBACK_NO_WORKER": 2,
+		"FALLBACK_PAUSED":    3,
+		"FALLBACK_LIMIT":     4,
+		"FALLBACK_BLOBS":     5,
+		"FALLBACK_OUTDATED":  6,
+		"FALLBACK_EFFECT":    7,
+	}
+)
+
+func (x ReadFallback) Enum() *ReadFallback {
+	p := new(ReadFallback)
+	*p = x
+	return p
+}
+
+func (x ReadFallback) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReadFallback) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_peer_proto_enumTypes[0].Descriptor()
+}
+
+func (ReadFallback) Type() protoreflect.EnumType {
+	return &file_messages_peer_proto_enumTypes[0]
+}
+
+func (x ReadFallback) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReadFallback.Descriptor instead.
+func (ReadFallback) EnumDescriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{0}
+}
+
+type ReadOutcome_Status int32
+
+const (
+	ReadOutcome_COMPLETED ReadOutcome_Status = 0 // it has a result, a failure or a fallback
+	ReadOutcome_BUSY      ReadOutcome_Status = 1 // it has waited for too long
+	ReadOutcome_REFUSED   ReadOutcome_Status = 2 // the slot is gone, runs other code, or has no worker
+	ReadOutcome_OUTDATED  ReadOutcome_Status = 3 // a write has replaced its version of the maps
+	ReadOutcome_FULL      ReadOutcome_Status = 4
+)
+
+// Enum value maps for ReadOutcome_Status.
+var (
+	ReadOutcome_Status_name = map[int32]string{
+		0: "COMPLETED",
+		1: "BUSY",
+		2: "REFUSED",
+		3: "OUTDATED",
+		4: "FULL",
+	}
+	ReadOutcome_Status_value = map[string]int32{
+		"COMPLETED": 0,
+		"BUSY":      1,
+		"REFUSED":   2,
+		"OUTDATED":  3,
+		"FULL":      4,
+	}
+)
+
+func (x ReadOutcome_Status) Enum() *ReadOutcome_Status {
+	p := new(ReadOutcome_Status)
+	*p = x
+	return p
+}
+
+func (x ReadOutcome_Status) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReadOutcome_Status) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_peer_proto_enumTypes[1].Descriptor()
+}
+
+func (ReadOutcome_Status) Type() protoreflect.EnumType {
+	return &file_messages_peer_proto_enumTypes[1]
+}
+
+func (x ReadOutcome_Status) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReadOutcome_Status.Descriptor instead.
+func (ReadOutcome_Status) EnumDescriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{89, 0}
+}
+
 // ProposeRequest asks a group's leader to put a command into its log.
 type ProposeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -273,6 +393,7 @@ type QueryRequest struct {
 	//	*QueryRequest_ActorData
 	//	*QueryRequest_Erasable
 	//	*QueryRequest_Release
+	//	*QueryRequest_Read
 	//	*QueryRequest_Map
 	//	*QueryRequest_Notifications
 	//	*QueryRequest_Metrics
@@ -632,6 +753,15 @@ func (x *QueryRequest) GetRelease() *ReleaseProgress {
 	return nil
 }
 
+func (x *QueryRequest) GetRead() *ReadQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Read); ok {
+			return x.Read
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetMap() *MapQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Map); ok {
@@ -896,6 +1026,10 @@ type QueryRequest_Release struct {
 	Release *ReleaseProgress `protobuf:"bytes,471,opt,name=release,proto3,oneof"` // likewise; the previous response, or empty
 }
 
+type QueryRequest_Read struct {
+	Read *ReadQuery `protobuf:"bytes,860,opt,name=read,proto3,oneof"` // from LevelReads on
+}
+
 type QueryRequest_Map struct {
 	Map *MapQuery `protobuf:"bytes,310,opt,name=map,proto3,oneof"` // from LevelStoredMaps on
 }
@@ -1013,6 +1147,8 @@ func (*QueryRequest_ActorData) isQueryRequest_Query() {}
 func (*QueryRequest_Erasable) isQueryRequest_Query() {}
 
 func (*QueryRequest_Release) isQueryRequest_Query() {}
+
+func (*QueryRequest_Read) isQueryRequest_Query() {}
 
 func (*QueryRequest_Map) isQueryRequest_Query() {}
 
@@ -2167,6 +2303,7 @@ func (x *CallQuery) GetArguments() bool {
 type StatsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	Load          bool                   `protobuf:"varint,780,opt,name=load,proto3" json:"load,omitempty"` // include Stats.load
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2206,6 +2343,13 @@ func (x *StatsQuery) GetSocket() string {
 		return x.Socket
 	}
 	return ""
+}
+
+func (x *StatsQuery) GetLoad() bool {
+	if x != nil {
+		return x.Load
+	}
+	return false
 }
 
 // GatesQuery asks how the gate of a socket is filled.
@@ -2727,6 +2871,7 @@ type QueryResponse struct {
 	ActorData      *ActorDataPage         `protobuf:"bytes,490,opt,name=actor_data,json=actorData,proto3" json:"actor_data,omitempty"`
 	Erasable       *ErasablePage          `protobuf:"bytes,470,opt,name=erasable,proto3" json:"erasable,omitempty"`
 	Release        *ReleaseProgress       `protobuf:"bytes,471,opt,name=release,proto3" json:"release,omitempty"`
+	Read           *ReadPlan              `protobuf:"bytes,860,opt,name=read,proto3" json:"read,omitempty"`
 	Map            *MapPage               `protobuf:"bytes,310,opt,name=map,proto3" json:"map,omitempty"`
 	Notifications  *WatchActorResponse    `protobuf:"bytes,311,opt,name=notifications,proto3" json:"notifications,omitempty"`
 	Metrics        *StoredMetrics         `protobuf:"bytes,120,opt,name=metrics,proto3" json:"metrics,omitempty"`
@@ -2974,6 +3119,13 @@ func (x *QueryResponse) GetErasable() *ErasablePage {
 func (x *QueryResponse) GetRelease() *ReleaseProgress {
 	if x != nil {
 		return x.Release
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetRead() *ReadPlan {
+	if x != nil {
+		return x.Read
 	}
 	return nil
 }
@@ -3725,6 +3877,7 @@ type Stats struct {
 	Suspended     int64                  `protobuf:"varint,10,opt,name=suspended,proto3" json:"suspended,omitempty"`                               // of those that are queued
 	Stalled       int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`                                   // of those that are queued
 	RetainedBytes int64                  `protobuf:"varint,220,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what a socket's calls count toward Retention.bytes
+	Load          *GroupLoad             `protobuf:"bytes,780,opt,name=load,proto3" json:"load,omitempty"`                                         // of the responding replica, if it was requested
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3848,6 +4001,13 @@ func (x *Stats) GetRetainedBytes() int64 {
 		return x.RetainedBytes
 	}
 	return 0
+}
+
+func (x *Stats) GetLoad() *GroupLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
 }
 
 // AwaitRequest waits at a group's leader for a call's end.
@@ -6043,24 +6203,27 @@ func (x *ActivityQuery) GetMinutes() int64 {
 
 // SocketActivity has the fields of SocketHealth that a partition knows.
 type SocketActivity struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Socket         string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
-	Completed      int64                  `protobuf:"varint,2,opt,name=completed,proto3" json:"completed,omitempty"`
-	Failed         int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
-	Queued         int64                  `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running        int64                  `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
-	OldestWait     int64                  `protobuf:"varint,6,opt,name=oldest_wait,json=oldestWait,proto3" json:"oldest_wait,omitempty"`
-	LastFailed     bool                   `protobuf:"varint,7,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`             // the latest call that was not cancelled has failed or expired
-	Retrying       int64                  `protobuf:"varint,8,opt,name=retrying,proto3" json:"retrying,omitempty"`                                   // unfinished calls with a failed attempt; 0 unless one of them is queued
-	FailedAttempts int64                  `protobuf:"varint,9,opt,name=failed_attempts,json=failedAttempts,proto3" json:"failed_attempts,omitempty"` // since the last success
-	BlockedWait    int64                  `protobuf:"varint,10,opt,name=blocked_wait,json=blockedWait,proto3" json:"blocked_wait,omitempty"`         // the longest time that a key has waited behind a retry, in microseconds
-	Stalled        int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`
-	LostCall       []byte                 `protobuf:"bytes,12,opt,name=lost_call,json=lostCall,proto3" json:"lost_call,omitempty"`              // the unfinished call that has lost the most nodes, if that is at least two
-	Losses         uint32                 `protobuf:"varint,13,opt,name=losses,proto3" json:"losses,omitempty"`                                 // of lost_call
-	SnoozingCall   []byte                 `protobuf:"bytes,700,opt,name=snoozing_call,json=snoozingCall,proto3" json:"snoozing_call,omitempty"` // the oldest unfinished call with more than ManySnoozes
-	Snoozes        uint32                 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                              // of snoozing_call
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Socket          string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Completed       int64                  `protobuf:"varint,2,opt,name=completed,proto3" json:"completed,omitempty"`
+	Failed          int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Queued          int64                  `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running         int64                  `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
+	OldestWait      int64                  `protobuf:"varint,6,opt,name=oldest_wait,json=oldestWait,proto3" json:"oldest_wait,omitempty"`
+	LastFailed      bool                   `protobuf:"varint,7,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`             // the latest call that was not cancelled has failed or expired
+	Retrying        int64                  `protobuf:"varint,8,opt,name=retrying,proto3" json:"retrying,omitempty"`                                   // unfinished calls with a failed attempt; 0 unless one of them is queued
+	FailedAttempts  int64                  `protobuf:"varint,9,opt,name=failed_attempts,json=failedAttempts,proto3" json:"failed_attempts,omitempty"` // since the last success
+	BlockedWait     int64                  `protobuf:"varint,10,opt,name=blocked_wait,json=blockedWait,proto3" json:"blocked_wait,omitempty"`         // the longest time that a key has waited behind a retry, in microseconds
+	Stalled         int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`
+	LostCall        []byte                 `protobuf:"bytes,12,opt,name=lost_call,json=lostCall,proto3" json:"lost_call,omitempty"`                       // the unfinished call that has lost the most nodes, if that is at least two
+	Losses          uint32                 `protobuf:"varint,13,opt,name=losses,proto3" json:"losses,omitempty"`                                          // of lost_call
+	SnoozingCall    []byte                 `protobuf:"bytes,700,opt,name=snoozing_call,json=snoozingCall,proto3" json:"snoozing_call,omitempty"`          // the oldest unfinished call with more than ManySnoozes
+	Snoozes         uint32                 `protobuf:"varint,701,opt,name=snoozes,proto3" json:"snoozes,omitempty"`                                       // of snoozing_call
+	MethodMissing   bool                   `protobuf:"varint,850,opt,name=method_missing,json=methodMissing,proto3" json:"method_missing,omitempty"`      // calls have stalled because no code has the socket's method
+	StrandedCall    []byte                 `protobuf:"bytes,851,opt,name=stranded_call,json=strandedCall,proto3" json:"stranded_call,omitempty"`          // a started durable call of a missing method, whose version has no node
+	StrandedVersion string                 `protobuf:"bytes,852,opt,name=stranded_version,json=strandedVersion,proto3" json:"stranded_version,omitempty"` // of stranded_call
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SocketActivity) Reset() {
@@ -6196,6 +6359,27 @@ func (x *SocketActivity) GetSnoozes() uint32 {
 		return x.Snoozes
 	}
 	return 0
+}
+
+func (x *SocketActivity) GetMethodMissing() bool {
+	if x != nil {
+		return x.MethodMissing
+	}
+	return false
+}
+
+func (x *SocketActivity) GetStrandedCall() []byte {
+	if x != nil {
+		return x.StrandedCall
+	}
+	return nil
+}
+
+func (x *SocketActivity) GetStrandedVersion() string {
+	if x != nil {
+		return x.StrandedVersion
+	}
+	return ""
 }
 
 // PrintedQuery asks a node's agent what an attempt that runs there has printed
@@ -6468,12 +6652,13 @@ func (x *PreviousCode) GetFunctions() []*Function {
 
 // StoredVersions is the model's record of the versions of a processor.
 type StoredVersions struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Versions    []*StoredVersion       `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`                           // oldest first
-	VacantSince int64                  `protobuf:"varint,2,opt,name=vacant_since,json=vacantSince,proto3" json:"vacant_since,omitempty"` // since when the current version has had no ready node, or 0
-	Requested   string                 `protobuf:"bytes,3,opt,name=requested,proto3" json:"requested,omitempty"`                         // a version that takes over with its first ready node
-	Live        []string               `protobuf:"bytes,4,rep,name=live,proto3" json:"live,omitempty"`                                   // the versions that have a ready node, sorted
-	Missing     []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`                             // as in ConfigureProcessor
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Versions       []*StoredVersion       `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`                                     // oldest first
+	VacantSince    int64                  `protobuf:"varint,2,opt,name=vacant_since,json=vacantSince,proto3" json:"vacant_since,omitempty"`           // since when the current version has had no ready node, or 0
+	Requested      string                 `protobuf:"bytes,3,opt,name=requested,proto3" json:"requested,omitempty"`                                   // a version that takes over with its first ready node
+	Live           []string               `protobuf:"bytes,4,rep,name=live,proto3" json:"live,omitempty"`                                             // the versions that have a ready node, sorted
+	Missing        []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`                                       // as in ConfigureProcessor
+	MissingMethods []*MissingMethod       `protobuf:"bytes,850,rep,name=missing_methods,json=missingMethods,proto3" json:"missing_methods,omitempty"` // as in ConfigureProcessor
 	// These fields are set from LevelNodeQueues on.
 	Queues           []string `protobuf:"bytes,520,rep,name=queues,proto3" json:"queues,omitempty"`                                             // the Celery queues that have a node or a socket, sorted
 	Named            []string `protobuf:"bytes,521,rep,name=named,proto3" json:"named,omitempty"`                                               // those that a node's -Q has named, sorted
@@ -6547,6 +6732,13 @@ func (x *StoredVersions) GetLive() []string {
 func (x *StoredVersions) GetMissing() []string {
 	if x != nil {
 		return x.Missing
+	}
+	return nil
+}
+
+func (x *StoredVersions) GetMissingMethods() []*MissingMethod {
+	if x != nil {
+		return x.MissingMethods
 	}
 	return nil
 }
@@ -6734,7 +6926,7 @@ type MapQuery struct {
 	Range         *MapRange              `protobuf:"bytes,4,opt,name=range,proto3" json:"range,omitempty"`
 	Call          []byte                 `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
 	Session       string                 `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"` // must hold the call's lease
-	Tag           string                 `protobuf:"bytes,7,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag           string                 `protobuf:"bytes,7,opt,name=tag,proto3" json:"tag,omitempty"`         // without a call: fail with CONFLICT unless the actor's state has this tag
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6818,6 +7010,514 @@ func (x *MapQuery) GetTag() string {
 	return ""
 }
 
+// ReadQuery requests what is needed to run a read-only method without the log.
+type ReadQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // id
+	ActorIds      []string               `protobuf:"bytes,2,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"`
+	Offset        uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // selects the slots, if the processor has too many to list
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadQuery) Reset() {
+	*x = ReadQuery{}
+	mi := &file_messages_peer_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadQuery) ProtoMessage() {}
+
+func (x *ReadQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadQuery.ProtoReflect.Descriptor instead.
+func (*ReadQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *ReadQuery) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *ReadQuery) GetActorIds() []string {
+	if x != nil {
+		return x.ActorIds
+	}
+	return nil
+}
+
+func (x *ReadQuery) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+// ReadPlan is the response to a ReadQuery.
+type ReadPlan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fallback      ReadFallback           `protobuf:"varint,1,opt,name=fallback,proto3,enum=flow.v1.ReadFallback" json:"fallback,omitempty"` // if set, the other fields are empty
+	Start         *Start                 `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`                                  // the fields that all reads of the socket share
+	Slots         []*ReadSlot            `protobuf:"bytes,3,rep,name=slots,proto3" json:"slots,omitempty"`
+	Actors        []*ReadState           `protobuf:"bytes,4,rep,name=actors,proto3" json:"actors,omitempty"` // in the order of the query; it ends early at a size limit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadPlan) Reset() {
+	*x = ReadPlan{}
+	mi := &file_messages_peer_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadPlan) ProtoMessage() {}
+
+func (x *ReadPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadPlan.ProtoReflect.Descriptor instead.
+func (*ReadPlan) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *ReadPlan) GetFallback() ReadFallback {
+	if x != nil {
+		return x.Fallback
+	}
+	return ReadFallback_FALLBACK_NONE
+}
+
+func (x *ReadPlan) GetStart() *Start {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *ReadPlan) GetSlots() []*ReadSlot {
+	if x != nil {
+		return x.Slots
+	}
+	return nil
+}
+
+func (x *ReadPlan) GetActors() []*ReadState {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+// ReadSlot is a slot that runs the current code.
+type ReadSlot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Slot          string                 `protobuf:"bytes,2,opt,name=slot,proto3" json:"slot,omitempty"`
+	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // name
+	Leases        uint32                 `protobuf:"varint,4,opt,name=leases,proto3" json:"leases,omitempty"`
+	Width         uint32                 `protobuf:"varint,5,opt,name=width,proto3" json:"width,omitempty"` // the window of a wide slot; otherwise 0
+	Spare         bool                   `protobuf:"varint,6,opt,name=spare,proto3" json:"spare,omitempty"`
+	Surplus       bool                   `protobuf:"varint,7,opt,name=surplus,proto3" json:"surplus,omitempty"` // using it would exceed the processor's concurrency
+	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // its window is 0
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadSlot) Reset() {
+	*x = ReadSlot{}
+	mi := &file_messages_peer_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadSlot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadSlot) ProtoMessage() {}
+
+func (x *ReadSlot) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadSlot.ProtoReflect.Descriptor instead.
+func (*ReadSlot) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *ReadSlot) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *ReadSlot) GetSlot() string {
+	if x != nil {
+		return x.Slot
+	}
+	return ""
+}
+
+func (x *ReadSlot) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ReadSlot) GetLeases() uint32 {
+	if x != nil {
+		return x.Leases
+	}
+	return 0
+}
+
+func (x *ReadSlot) GetWidth() uint32 {
+	if x != nil {
+		return x.Width
+	}
+	return 0
+}
+
+func (x *ReadSlot) GetSpare() bool {
+	if x != nil {
+		return x.Spare
+	}
+	return false
+}
+
+func (x *ReadSlot) GetSurplus() bool {
+	if x != nil {
+		return x.Surplus
+	}
+	return false
+}
+
+func (x *ReadSlot) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+// ReadState is an actor's committed state.
+type ReadState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fallback      ReadFallback           `protobuf:"varint,1,opt,name=fallback,proto3,enum=flow.v1.ReadFallback" json:"fallback,omitempty"` // if set, the other fields are empty
+	State         []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	Tag           string                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
+	Maps          []*MapInfo             `protobuf:"bytes,4,rep,name=maps,proto3" json:"maps,omitempty"`
+	Home          uint32                 `protobuf:"varint,5,opt,name=home,proto3" json:"home,omitempty"` // the position of the actor's slot in ReadPlan.slots plus 1, or 0
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadState) Reset() {
+	*x = ReadState{}
+	mi := &file_messages_peer_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadState) ProtoMessage() {}
+
+func (x *ReadState) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadState.ProtoReflect.Descriptor instead.
+func (*ReadState) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *ReadState) GetFallback() ReadFallback {
+	if x != nil {
+		return x.Fallback
+	}
+	return ReadFallback_FALLBACK_NONE
+}
+
+func (x *ReadState) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *ReadState) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *ReadState) GetMaps() []*MapInfo {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+func (x *ReadState) GetHome() uint32 {
+	if x != nil {
+		return x.Home
+	}
+	return 0
+}
+
+// SlotRead asks a slot to run a read.
+type SlotRead struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         *Start                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
+	MaxWait       int64                  `protobuf:"varint,2,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"` // milliseconds that it waits for a running call
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlotRead) Reset() {
+	*x = SlotRead{}
+	mi := &file_messages_peer_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlotRead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlotRead) ProtoMessage() {}
+
+func (x *SlotRead) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlotRead.ProtoReflect.Descriptor instead.
+func (*SlotRead) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *SlotRead) GetStart() *Start {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *SlotRead) GetMaxWait() int64 {
+	if x != nil {
+		return x.MaxWait
+	}
+	return 0
+}
+
+// ReadOutcome is the response to a SlotRead.
+type ReadOutcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        ReadOutcome_Status     `protobuf:"varint,1,opt,name=status,proto3,enum=flow.v1.ReadOutcome_Status" json:"status,omitempty"`
+	Result        []byte                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`
+	Fallback      ReadFallback           `protobuf:"varint,4,opt,name=fallback,proto3,enum=flow.v1.ReadFallback" json:"fallback,omitempty"`
+	Started       int64                  `protobuf:"varint,5,opt,name=started,proto3" json:"started,omitempty"` // this and ended are as in Complete
+	Ended         int64                  `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadOutcome) Reset() {
+	*x = ReadOutcome{}
+	mi := &file_messages_peer_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadOutcome) ProtoMessage() {}
+
+func (x *ReadOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadOutcome.ProtoReflect.Descriptor instead.
+func (*ReadOutcome) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *ReadOutcome) GetStatus() ReadOutcome_Status {
+	if x != nil {
+		return x.Status
+	}
+	return ReadOutcome_COMPLETED
+}
+
+func (x *ReadOutcome) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *ReadOutcome) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *ReadOutcome) GetFallback() ReadFallback {
+	if x != nil {
+		return x.Fallback
+	}
+	return ReadFallback_FALLBACK_NONE
+}
+
+func (x *ReadOutcome) GetStarted() int64 {
+	if x != nil {
+		return x.Started
+	}
+	return 0
+}
+
+func (x *ReadOutcome) GetEnded() int64 {
+	if x != nil {
+		return x.Ended
+	}
+	return 0
+}
+
+// OpenReadQuery goes from a slot's node to the server that has sent it a read. The response is a
+// QueryResponse, with a map if the query has a range, and otherwise with the actor's latest state in read.
+type OpenReadQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Tag           string                 `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	Range         *MapRange              `protobuf:"bytes,3,opt,name=range,proto3" json:"range,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenReadQuery) Reset() {
+	*x = OpenReadQuery{}
+	mi := &file_messages_peer_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenReadQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenReadQuery) ProtoMessage() {}
+
+func (x *OpenReadQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenReadQuery.ProtoReflect.Descriptor instead.
+func (*OpenReadQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *OpenReadQuery) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *OpenReadQuery) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *OpenReadQuery) GetRange() *MapRange {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
 // NotificationsQuery reads an actor's notifications. It waits only if it has a timeout.
 type NotificationsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6832,7 +7532,7 @@ type NotificationsQuery struct {
 
 func (x *NotificationsQuery) Reset() {
 	*x = NotificationsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6844,7 +7544,7 @@ func (x *NotificationsQuery) String() string {
 func (*NotificationsQuery) ProtoMessage() {}
 
 func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6857,7 +7557,7 @@ func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
 func (*NotificationsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *NotificationsQuery) GetProcessor() string {
@@ -6914,7 +7614,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6926,7 +7626,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6939,7 +7639,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -7025,7 +7725,7 @@ type CodeQuery struct {
 
 func (x *CodeQuery) Reset() {
 	*x = CodeQuery{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7037,7 +7737,7 @@ func (x *CodeQuery) String() string {
 func (*CodeQuery) ProtoMessage() {}
 
 func (x *CodeQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7050,7 +7750,7 @@ func (x *CodeQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
 func (*CodeQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CodeQuery) GetProcessor() string {
@@ -7093,7 +7793,7 @@ type CodeRequest struct {
 
 func (x *CodeRequest) Reset() {
 	*x = CodeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7105,7 +7805,7 @@ func (x *CodeRequest) String() string {
 func (*CodeRequest) ProtoMessage() {}
 
 func (x *CodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7118,7 +7818,7 @@ func (x *CodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
 func (*CodeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CodeRequest) GetQuery() *CodeQuery {
@@ -7155,7 +7855,7 @@ type StoredCode struct {
 
 func (x *StoredCode) Reset() {
 	*x = StoredCode{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7167,7 +7867,7 @@ func (x *StoredCode) String() string {
 func (*StoredCode) ProtoMessage() {}
 
 func (x *StoredCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7180,7 +7880,7 @@ func (x *StoredCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
 func (*StoredCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *StoredCode) GetPackSize() uint64 {
@@ -7216,13 +7916,14 @@ type PinsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id; empty: all
 	Stalled       bool                   `protobuf:"varint,400,opt,name=stalled,proto3" json:"stalled,omitempty"`  // also count the stalled calls
+	Patches       bool                   `protobuf:"varint,830,opt,name=patches,proto3" json:"patches,omitempty"`  // also set the warnings; from LevelJournalChecks on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7234,7 +7935,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7247,7 +7948,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -7264,6 +7965,13 @@ func (x *PinsQuery) GetStalled() bool {
 	return false
 }
 
+func (x *PinsQuery) GetPatches() bool {
+	if x != nil {
+		return x.Patches
+	}
+	return false
+}
+
 // CanaryQuery requests the outcomes of a processor's calls since its canary started.
 type CanaryQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7274,7 +7982,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7286,7 +7994,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7299,7 +8007,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -7314,15 +8022,16 @@ type Pin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Code          *Code                  `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Calls         uint64                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"`       // 0 if only workflows need the code
-	Stalled       uint64                 `protobuf:"varint,400,opt,name=stalled,proto3" json:"stalled,omitempty"` // the calls that have stalled, if the query asks for them
+	Calls         uint64                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"`        // 0 if only workflows need the code
+	Stalled       uint64                 `protobuf:"varint,400,opt,name=stalled,proto3" json:"stalled,omitempty"`  // the calls that have stalled, if the query asks for them
+	Warnings      []string               `protobuf:"bytes,830,rep,name=warnings,proto3" json:"warnings,omitempty"` // about patches that the calls of this code cross
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7334,7 +8043,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7347,7 +8056,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -7378,6 +8087,13 @@ func (x *Pin) GetStalled() uint64 {
 	return 0
 }
 
+func (x *Pin) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // WorkflowPinsQuery requests the pins of a partition's open workflows. The response has at most one
 // pin for each socket and range of model indexes.
 type WorkflowPinsQuery struct {
@@ -7390,7 +8106,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7402,7 +8118,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7415,7 +8131,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -7443,7 +8159,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7455,7 +8171,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7468,7 +8184,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -7497,7 +8213,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7509,7 +8225,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7522,7 +8238,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -7563,7 +8279,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7575,7 +8291,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7588,7 +8304,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -7664,7 +8380,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7676,7 +8392,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7689,7 +8405,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -7717,7 +8433,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7729,7 +8445,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7742,7 +8458,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -7788,7 +8504,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7800,7 +8516,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7813,7 +8529,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -7961,7 +8677,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7973,7 +8689,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7986,7 +8702,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -8021,7 +8737,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8033,7 +8749,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8046,7 +8762,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -8080,7 +8796,7 @@ type WorkerProbeRequest struct {
 
 func (x *WorkerProbeRequest) Reset() {
 	*x = WorkerProbeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8092,7 +8808,7 @@ func (x *WorkerProbeRequest) String() string {
 func (*WorkerProbeRequest) ProtoMessage() {}
 
 func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8105,7 +8821,7 @@ func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
 func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *WorkerProbeRequest) GetBoot() uint64 {
@@ -8126,7 +8842,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8138,7 +8854,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8151,7 +8867,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -8187,7 +8903,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8199,7 +8915,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8212,7 +8928,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -8312,7 +9028,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8324,7 +9040,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8337,7 +9053,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -8372,7 +9088,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8384,7 +9100,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8397,7 +9113,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -8425,7 +9141,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8437,7 +9153,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8450,7 +9166,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -8485,7 +9201,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8497,7 +9213,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8510,7 +9226,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -8540,7 +9256,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8552,7 +9268,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8565,7 +9281,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -8606,7 +9322,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8618,7 +9334,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8631,7 +9347,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{109}
+	return file_messages_peer_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -8661,7 +9377,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8673,7 +9389,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8686,7 +9402,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{110}
+	return file_messages_peer_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -8716,7 +9432,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8728,7 +9444,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8741,7 +9457,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{111}
+	return file_messages_peer_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -8782,7 +9498,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8794,7 +9510,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8807,7 +9523,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{112}
+	return file_messages_peer_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -8835,7 +9551,7 @@ type StoredExpectations struct {
 
 func (x *StoredExpectations) Reset() {
 	*x = StoredExpectations{}
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8847,7 +9563,7 @@ func (x *StoredExpectations) String() string {
 func (*StoredExpectations) ProtoMessage() {}
 
 func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8860,7 +9576,7 @@ func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredExpectations.ProtoReflect.Descriptor instead.
 func (*StoredExpectations) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{113}
+	return file_messages_peer_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *StoredExpectations) GetSockets() []string {
@@ -8893,7 +9609,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xef\x12\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x9a\x13\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -8929,7 +9645,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"actor_data\x18\xea\x03 \x01(\v2\x17.flow.v1.ActorDataQueryH\x00R\tactorData\x125\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x16.flow.v1.ErasableQueryH\x00R\berasable\x125\n" +
-	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressH\x00R\arelease\x12&\n" +
+	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressH\x00R\arelease\x12)\n" +
+	"\x04read\x18\xdc\x06 \x01(\v2\x12.flow.v1.ReadQueryH\x00R\x04read\x12&\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x11.flow.v1.MapQueryH\x00R\x03map\x12D\n" +
 	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.NotificationsQueryH\x00R\rnotifications\x121\n" +
 	"\ametrics\x18x \x01(\v2\x15.flow.v1.MetricsQueryH\x00R\ametrics\x121\n" +
@@ -9043,10 +9760,11 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tprocessor\x18\x03 \x01(\tR\tprocessor\"9\n" +
 	"\tCallQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
-	"\targuments\x18\x02 \x01(\bR\targuments\"$\n" +
+	"\targuments\x18\x02 \x01(\bR\targuments\"9\n" +
 	"\n" +
 	"StatsQuery\x12\x16\n" +
-	"\x06socket\x18\x01 \x01(\tR\x06socket\"$\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x13\n" +
+	"\x04load\x18\x8c\x06 \x01(\bR\x04load\"$\n" +
 	"\n" +
 	"GatesQuery\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\"a\n" +
@@ -9079,7 +9797,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xec\x0f\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\x94\x10\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -9110,7 +9828,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"actor_data\x18\xea\x03 \x01(\v2\x16.flow.v1.ActorDataPageR\tactorData\x122\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x15.flow.v1.ErasablePageR\berasable\x123\n" +
-	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressR\arelease\x12#\n" +
+	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressR\arelease\x12&\n" +
+	"\x04read\x18\xdc\x06 \x01(\v2\x11.flow.v1.ReadPlanR\x04read\x12#\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x10.flow.v1.MapPageR\x03map\x12B\n" +
 	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.WatchActorResponseR\rnotifications\x120\n" +
 	"\ametrics\x18x \x01(\v2\x16.flow.v1.StoredMetricsR\ametrics\x12/\n" +
@@ -9182,7 +9901,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
 	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\x12\x16\n" +
 	"\x06looked\x18\a \x01(\x03R\x06looked\x12\x18\n" +
-	"\areached\x18\b \x01(\x03R\areached\"\xf7\x02\n" +
+	"\areached\x18\b \x01(\x03R\areached\"\xa0\x03\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x03R\x06queued\x12\x18\n" +
@@ -9198,7 +9917,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tsuspended\x18\n" +
 	" \x01(\x03R\tsuspended\x12\x18\n" +
 	"\astalled\x18\v \x01(\x03R\astalled\x12&\n" +
-	"\x0eretained_bytes\x18\xdc\x01 \x01(\x03R\rretainedBytes\"8\n" +
+	"\x0eretained_bytes\x18\xdc\x01 \x01(\x03R\rretainedBytes\x12'\n" +
+	"\x04load\x18\x8c\x06 \x01(\v2\x12.flow.v1.GroupLoadR\x04load\"8\n" +
 	"\fAwaitRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\"2\n" +
@@ -9352,7 +10072,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +
-	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xca\x03\n" +
+	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xc4\x04\n" +
 	"\x0eSocketActivity\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x03R\tcompleted\x12\x16\n" +
@@ -9371,7 +10091,10 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tlost_call\x18\f \x01(\fR\blostCall\x12\x16\n" +
 	"\x06losses\x18\r \x01(\rR\x06losses\x12$\n" +
 	"\rsnoozing_call\x18\xbc\x05 \x01(\fR\fsnoozingCall\x12\x19\n" +
-	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\"K\n" +
+	"\asnoozes\x18\xbd\x05 \x01(\rR\asnoozes\x12&\n" +
+	"\x0emethod_missing\x18\xd2\x06 \x01(\bR\rmethodMissing\x12$\n" +
+	"\rstranded_call\x18\xd3\x06 \x01(\fR\fstrandedCall\x12*\n" +
+	"\x10stranded_version\x18\xd4\x06 \x01(\tR\x0fstrandedVersion\"K\n" +
 	"\fPrintedQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12'\n" +
 	"\x05after\x18\x02 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xbf\x01\n" +
@@ -9390,13 +10113,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\"b\n" +
 	"\fPreviousCode\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\x8e\x03\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xd0\x03\n" +
 	"\x0eStoredVersions\x122\n" +
 	"\bversions\x18\x01 \x03(\v2\x16.flow.v1.StoredVersionR\bversions\x12!\n" +
 	"\fvacant_since\x18\x02 \x01(\x03R\vvacantSince\x12\x1c\n" +
 	"\trequested\x18\x03 \x01(\tR\trequested\x12\x12\n" +
 	"\x04live\x18\x04 \x03(\tR\x04live\x12\x18\n" +
-	"\amissing\x18\x05 \x03(\tR\amissing\x12\x17\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\x12@\n" +
+	"\x0fmissing_methods\x18\xd2\x06 \x03(\v2\x16.flow.v1.MissingMethodR\x0emissingMethods\x12\x17\n" +
 	"\x06queues\x18\x88\x04 \x03(\tR\x06queues\x12\x15\n" +
 	"\x05named\x18\x89\x04 \x03(\tR\x05named\x12\x1d\n" +
 	"\tschedules\x18\x8a\x04 \x01(\tR\tschedules\x12&\n" +
@@ -9423,7 +10147,51 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05range\x18\x04 \x01(\v2\x11.flow.v1.MapRangeR\x05range\x12\x12\n" +
 	"\x04call\x18\x05 \x01(\fR\x04call\x12\x18\n" +
 	"\asession\x18\x06 \x01(\tR\asession\x12\x10\n" +
-	"\x03tag\x18\a \x01(\tR\x03tag\"\x95\x01\n" +
+	"\x03tag\x18\a \x01(\tR\x03tag\"X\n" +
+	"\tReadQuery\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1b\n" +
+	"\tactor_ids\x18\x02 \x03(\tR\bactorIds\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\"\xb8\x01\n" +
+	"\bReadPlan\x121\n" +
+	"\bfallback\x18\x01 \x01(\x0e2\x15.flow.v1.ReadFallbackR\bfallback\x12$\n" +
+	"\x05start\x18\x02 \x01(\v2\x0e.flow.v1.StartR\x05start\x12'\n" +
+	"\x05slots\x18\x03 \x03(\v2\x11.flow.v1.ReadSlotR\x05slots\x12*\n" +
+	"\x06actors\x18\x04 \x03(\v2\x12.flow.v1.ReadStateR\x06actors\"\xc2\x01\n" +
+	"\bReadSlot\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
+	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x16\n" +
+	"\x06leases\x18\x04 \x01(\rR\x06leases\x12\x14\n" +
+	"\x05width\x18\x05 \x01(\rR\x05width\x12\x14\n" +
+	"\x05spare\x18\x06 \x01(\bR\x05spare\x12\x18\n" +
+	"\asurplus\x18\a \x01(\bR\asurplus\x12\x16\n" +
+	"\x06closed\x18\b \x01(\bR\x06closed\"\xa0\x01\n" +
+	"\tReadState\x121\n" +
+	"\bfallback\x18\x01 \x01(\x0e2\x15.flow.v1.ReadFallbackR\bfallback\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\fR\x05state\x12\x10\n" +
+	"\x03tag\x18\x03 \x01(\tR\x03tag\x12$\n" +
+	"\x04maps\x18\x04 \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\x12\n" +
+	"\x04home\x18\x05 \x01(\rR\x04home\"K\n" +
+	"\bSlotRead\x12$\n" +
+	"\x05start\x18\x01 \x01(\v2\x0e.flow.v1.StartR\x05start\x12\x19\n" +
+	"\bmax_wait\x18\x02 \x01(\x03R\amaxWait\"\xb1\x02\n" +
+	"\vReadOutcome\x123\n" +
+	"\x06status\x18\x01 \x01(\x0e2\x1b.flow.v1.ReadOutcome.StatusR\x06status\x12\x16\n" +
+	"\x06result\x18\x02 \x01(\fR\x06result\x12*\n" +
+	"\afailure\x18\x03 \x01(\v2\x10.flow.v1.FailureR\afailure\x121\n" +
+	"\bfallback\x18\x04 \x01(\x0e2\x15.flow.v1.ReadFallbackR\bfallback\x12\x18\n" +
+	"\astarted\x18\x05 \x01(\x03R\astarted\x12\x14\n" +
+	"\x05ended\x18\x06 \x01(\x03R\x05ended\"F\n" +
+	"\x06Status\x12\r\n" +
+	"\tCOMPLETED\x10\x00\x12\b\n" +
+	"\x04BUSY\x10\x01\x12\v\n" +
+	"\aREFUSED\x10\x02\x12\f\n" +
+	"\bOUTDATED\x10\x03\x12\b\n" +
+	"\x04FULL\x10\x04\"^\n" +
+	"\rOpenReadQuery\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
+	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
+	"\x05range\x18\x03 \x01(\v2\x11.flow.v1.MapRangeR\x05range\"\x95\x01\n" +
 	"\x12NotificationsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
@@ -9460,17 +10228,19 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tpack_size\x18\x01 \x01(\x04R\bpackSize\x12\x12\n" +
 	"\x04pack\x18\x02 \x01(\fR\x04pack\x12\x12\n" +
 	"\x04blob\x18\x03 \x01(\fR\x04blob\x12\x1a\n" +
-	"\bpackages\x18\x04 \x01(\fR\bpackages\"D\n" +
+	"\bpackages\x18\x04 \x01(\fR\bpackages\"_\n" +
 	"\tPinsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x19\n" +
-	"\astalled\x18\x90\x03 \x01(\bR\astalled\"+\n" +
+	"\astalled\x18\x90\x03 \x01(\bR\astalled\x12\x19\n" +
+	"\apatches\x18\xbe\x06 \x01(\bR\apatches\"+\n" +
 	"\vCanaryQuery\x12\x1c\n" +
-	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"w\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\x94\x01\n" +
 	"\x03Pin\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12!\n" +
 	"\x04code\x18\x02 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
 	"\x05calls\x18\x03 \x01(\x04R\x05calls\x12\x19\n" +
-	"\astalled\x18\x90\x03 \x01(\x04R\astalled\"A\n" +
+	"\astalled\x18\x90\x03 \x01(\x04R\astalled\x12\x1b\n" +
+	"\bwarnings\x18\xbe\x06 \x03(\tR\bwarnings\"A\n" +
 	"\x11WorkflowPinsQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
 	"\x04ends\x18\x02 \x03(\x04R\x04ends\";\n" +
@@ -9584,7 +10354,16 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06refers\x18\x02 \x01(\bR\x06refers\"L\n" +
 	"\x12StoredExpectations\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x1c\n" +
-	"\tabandoned\x18\x02 \x03(\tR\tabandonedB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\tabandoned\x18\x02 \x03(\tR\tabandoned*\xb6\x01\n" +
+	"\fReadFallback\x12\x11\n" +
+	"\rFALLBACK_NONE\x10\x00\x12\x12\n" +
+	"\x0eFALLBACK_LEVEL\x10\x01\x12\x16\n" +
+	"\x12FALLBACK_NO_WORKER\x10\x02\x12\x13\n" +
+	"\x0fFALLBACK_PAUSED\x10\x03\x12\x12\n" +
+	"\x0eFALLBACK_LIMIT\x10\x04\x12\x12\n" +
+	"\x0eFALLBACK_BLOBS\x10\x05\x12\x15\n" +
+	"\x11FALLBACK_OUTDATED\x10\x06\x12\x13\n" +
+	"\x0fFALLBACK_EFFECT\x10\aB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_peer_proto_rawDescOnce sync.Once
@@ -9598,330 +10377,359 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
+var file_messages_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 124)
 var file_messages_peer_proto_goTypes = []any{
-	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
-	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
-	(*ReadIndexRequest)(nil),        // 2: flow.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),       // 3: flow.v1.ReadIndexResponse
-	(*QueryRequest)(nil),            // 4: flow.v1.QueryRequest
-	(*FindQuery)(nil),               // 5: flow.v1.FindQuery
-	(*SinksQuery)(nil),              // 6: flow.v1.SinksQuery
-	(*WaitingQuery)(nil),            // 7: flow.v1.WaitingQuery
-	(*BacklogsQuery)(nil),           // 8: flow.v1.BacklogsQuery
-	(*Backlog)(nil),                 // 9: flow.v1.Backlog
-	(*StandingsQuery)(nil),          // 10: flow.v1.StandingsQuery
-	(*Standing)(nil),                // 11: flow.v1.Standing
-	(*WorkflowQuery)(nil),           // 12: flow.v1.WorkflowQuery
-	(*CallsQuery)(nil),              // 13: flow.v1.CallsQuery
-	(*KeyQuery)(nil),                // 14: flow.v1.KeyQuery
-	(*ResolveQuery)(nil),            // 15: flow.v1.ResolveQuery
-	(*WorkflowSummary)(nil),         // 16: flow.v1.WorkflowSummary
-	(*MapCounts)(nil),               // 17: flow.v1.MapCounts
-	(*WorkflowStanding)(nil),        // 18: flow.v1.WorkflowStanding
-	(*KeptMember)(nil),              // 19: flow.v1.KeptMember
-	(*RecordingQuery)(nil),          // 20: flow.v1.RecordingQuery
-	(*CallQuery)(nil),               // 21: flow.v1.CallQuery
-	(*StatsQuery)(nil),              // 22: flow.v1.StatsQuery
-	(*GatesQuery)(nil),              // 23: flow.v1.GatesQuery
-	(*ChunksQuery)(nil),             // 24: flow.v1.ChunksQuery
-	(*Chunks)(nil),                  // 25: flow.v1.Chunks
-	(*SchedulesQuery)(nil),          // 26: flow.v1.SchedulesQuery
-	(*NamedSchedulesQuery)(nil),     // 27: flow.v1.NamedSchedulesQuery
-	(*NamedSchedules)(nil),          // 28: flow.v1.NamedSchedules
-	(*DeadQuery)(nil),               // 29: flow.v1.DeadQuery
-	(*DeadPage)(nil),                // 30: flow.v1.DeadPage
-	(*QueryResponse)(nil),           // 31: flow.v1.QueryResponse
-	(*ErasableQuery)(nil),           // 32: flow.v1.ErasableQuery
-	(*ActorDataQuery)(nil),          // 33: flow.v1.ActorDataQuery
-	(*ActorDataPage)(nil),           // 34: flow.v1.ActorDataPage
-	(*ErasablePage)(nil),            // 35: flow.v1.ErasablePage
-	(*Erasable)(nil),                // 36: flow.v1.Erasable
-	(*ReleaseProgress)(nil),         // 37: flow.v1.ReleaseProgress
-	(*CallPage)(nil),                // 38: flow.v1.CallPage
-	(*Stats)(nil),                   // 39: flow.v1.Stats
-	(*AwaitRequest)(nil),            // 40: flow.v1.AwaitRequest
-	(*AwaitResponse)(nil),           // 41: flow.v1.AwaitResponse
-	(*AwaitSomeRequest)(nil),        // 42: flow.v1.AwaitSomeRequest
-	(*AwaitSomeResponse)(nil),       // 43: flow.v1.AwaitSomeResponse
-	(*ActorEnvelope)(nil),           // 44: flow.v1.ActorEnvelope
-	(*Starts)(nil),                  // 45: flow.v1.Starts
-	(*KeepAlive)(nil),               // 46: flow.v1.KeepAlive
-	(*KeepAliveAck)(nil),            // 47: flow.v1.KeepAliveAck
-	(*Held)(nil),                    // 48: flow.v1.Held
-	(*SessionUnknown)(nil),          // 49: flow.v1.SessionUnknown
-	(*Panic)(nil),                   // 50: flow.v1.Panic
-	(*CallRequest)(nil),             // 51: flow.v1.CallRequest
-	(*CallResponse)(nil),            // 52: flow.v1.CallResponse
-	(*ServersRequest)(nil),          // 53: flow.v1.ServersRequest
-	(*ServersResponse)(nil),         // 54: flow.v1.ServersResponse
-	(*Server)(nil),                  // 55: flow.v1.Server
-	(*Gossip)(nil),                  // 56: flow.v1.Gossip
-	(*PlacementsRequest)(nil),       // 57: flow.v1.PlacementsRequest
-	(*PlacementsResponse)(nil),      // 58: flow.v1.PlacementsResponse
-	(*HostedRequest)(nil),           // 59: flow.v1.HostedRequest
-	(*HostedResponse)(nil),          // 60: flow.v1.HostedResponse
-	(*DigestRequest)(nil),           // 61: flow.v1.DigestRequest
-	(*DigestResponse)(nil),          // 62: flow.v1.DigestResponse
-	(*ExplainQuery)(nil),            // 63: flow.v1.ExplainQuery
-	(*LogsQuery)(nil),               // 64: flow.v1.LogsQuery
-	(*PollRequest)(nil),             // 65: flow.v1.PollRequest
-	(*PollResponse)(nil),            // 66: flow.v1.PollResponse
-	(*SlotsQuery)(nil),              // 67: flow.v1.SlotsQuery
-	(*HistoryQuery)(nil),            // 68: flow.v1.HistoryQuery
-	(*MetricsQuery)(nil),            // 69: flow.v1.MetricsQuery
-	(*StoredMetrics)(nil),           // 70: flow.v1.StoredMetrics
-	(*StoredSeries)(nil),            // 71: flow.v1.StoredSeries
-	(*StoredStep)(nil),              // 72: flow.v1.StoredStep
-	(*BusiestQuery)(nil),            // 73: flow.v1.BusiestQuery
-	(*RankedSocket)(nil),            // 74: flow.v1.RankedSocket
-	(*ActivityQuery)(nil),           // 75: flow.v1.ActivityQuery
-	(*SocketActivity)(nil),          // 76: flow.v1.SocketActivity
-	(*PrintedQuery)(nil),            // 77: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),           // 78: flow.v1.PrintedAnswer
-	(*StagedManifest)(nil),          // 79: flow.v1.StagedManifest
-	(*PreviousCode)(nil),            // 80: flow.v1.PreviousCode
-	(*StoredVersions)(nil),          // 81: flow.v1.StoredVersions
-	(*StoredVersion)(nil),           // 82: flow.v1.StoredVersion
-	(*MapQuery)(nil),                // 83: flow.v1.MapQuery
-	(*NotificationsQuery)(nil),      // 84: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 85: flow.v1.ActorsQuery
-	(*CodeQuery)(nil),               // 86: flow.v1.CodeQuery
-	(*CodeRequest)(nil),             // 87: flow.v1.CodeRequest
-	(*StoredCode)(nil),              // 88: flow.v1.StoredCode
-	(*PinsQuery)(nil),               // 89: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 90: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 91: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 92: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 93: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 94: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 95: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 96: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 97: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 98: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 99: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 100: flow.v1.WorkerAssignment
-	(*WorkerProbeRequest)(nil),      // 101: flow.v1.WorkerProbeRequest
-	(*WorkerLeaveRequest)(nil),      // 102: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 103: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 104: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 105: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 106: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 107: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 108: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 109: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 110: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 111: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 112: flow.v1.LeaseStatus
-	(*StoredExpectations)(nil),      // 113: flow.v1.StoredExpectations
-	nil,                             // 114: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 115: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 116: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 117: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 118: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 119: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 120: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 121: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 122: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 123: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 124: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 125: flow.v1.RepairCall
-	(*ListLimitsRequest)(nil),       // 126: flow.v1.ListLimitsRequest
-	(*GetDemandRequest)(nil),        // 127: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 128: flow.v1.Sight
-	(CallState)(0),                  // 129: flow.v1.CallState
-	(*Progress)(nil),                // 130: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 131: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 132: flow.v1.DeadLetter
-	(*Call)(nil),                    // 133: flow.v1.Call
-	(*Gate)(nil),                    // 134: flow.v1.Gate
-	(*ScheduleState)(nil),           // 135: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 136: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 137: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 138: flow.v1.Replies
-	(*SinkProgress)(nil),            // 139: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 140: flow.v1.SourceReport
-	(*Pressure)(nil),                // 141: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 142: flow.v1.ListMailboxesResponse
-	(*ListLimitsResponse)(nil),      // 143: flow.v1.ListLimitsResponse
-	(*ListActorsResponse)(nil),      // 144: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 145: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 146: flow.v1.Journal
-	(*MapPage)(nil),                 // 147: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 148: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 149: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 150: flow.v1.BlobRecords
-	(*Recording)(nil),               // 151: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 152: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 153: flow.v1.EraseActor
-	(*ActorData)(nil),               // 154: flow.v1.ActorData
-	(*Start)(nil),                   // 155: flow.v1.Start
-	(*Enqueue)(nil),                 // 156: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 157: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 158: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 159: flow.v1.Notice
-	(*LogPlace)(nil),                // 160: flow.v1.LogPlace
-	(*Manifest)(nil),                // 161: flow.v1.Manifest
-	(*Code)(nil),                    // 162: flow.v1.Code
-	(*Function)(nil),                // 163: flow.v1.Function
-	(*MapRange)(nil),                // 164: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 165: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 166: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 167: flow.v1.Object
-	(*Repository)(nil),              // 168: flow.v1.Repository
-	(*SetUpload)(nil),               // 169: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 170: flow.v1.BlobRecord
+	(ReadFallback)(0),               // 0: flow.v1.ReadFallback
+	(ReadOutcome_Status)(0),         // 1: flow.v1.ReadOutcome.Status
+	(*ProposeRequest)(nil),          // 2: flow.v1.ProposeRequest
+	(*ProposeResponse)(nil),         // 3: flow.v1.ProposeResponse
+	(*ReadIndexRequest)(nil),        // 4: flow.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),       // 5: flow.v1.ReadIndexResponse
+	(*QueryRequest)(nil),            // 6: flow.v1.QueryRequest
+	(*FindQuery)(nil),               // 7: flow.v1.FindQuery
+	(*SinksQuery)(nil),              // 8: flow.v1.SinksQuery
+	(*WaitingQuery)(nil),            // 9: flow.v1.WaitingQuery
+	(*BacklogsQuery)(nil),           // 10: flow.v1.BacklogsQuery
+	(*Backlog)(nil),                 // 11: flow.v1.Backlog
+	(*StandingsQuery)(nil),          // 12: flow.v1.StandingsQuery
+	(*Standing)(nil),                // 13: flow.v1.Standing
+	(*WorkflowQuery)(nil),           // 14: flow.v1.WorkflowQuery
+	(*CallsQuery)(nil),              // 15: flow.v1.CallsQuery
+	(*KeyQuery)(nil),                // 16: flow.v1.KeyQuery
+	(*ResolveQuery)(nil),            // 17: flow.v1.ResolveQuery
+	(*WorkflowSummary)(nil),         // 18: flow.v1.WorkflowSummary
+	(*MapCounts)(nil),               // 19: flow.v1.MapCounts
+	(*WorkflowStanding)(nil),        // 20: flow.v1.WorkflowStanding
+	(*KeptMember)(nil),              // 21: flow.v1.KeptMember
+	(*RecordingQuery)(nil),          // 22: flow.v1.RecordingQuery
+	(*CallQuery)(nil),               // 23: flow.v1.CallQuery
+	(*StatsQuery)(nil),              // 24: flow.v1.StatsQuery
+	(*GatesQuery)(nil),              // 25: flow.v1.GatesQuery
+	(*ChunksQuery)(nil),             // 26: flow.v1.ChunksQuery
+	(*Chunks)(nil),                  // 27: flow.v1.Chunks
+	(*SchedulesQuery)(nil),          // 28: flow.v1.SchedulesQuery
+	(*NamedSchedulesQuery)(nil),     // 29: flow.v1.NamedSchedulesQuery
+	(*NamedSchedules)(nil),          // 30: flow.v1.NamedSchedules
+	(*DeadQuery)(nil),               // 31: flow.v1.DeadQuery
+	(*DeadPage)(nil),                // 32: flow.v1.DeadPage
+	(*QueryResponse)(nil),           // 33: flow.v1.QueryResponse
+	(*ErasableQuery)(nil),           // 34: flow.v1.ErasableQuery
+	(*ActorDataQuery)(nil),          // 35: flow.v1.ActorDataQuery
+	(*ActorDataPage)(nil),           // 36: flow.v1.ActorDataPage
+	(*ErasablePage)(nil),            // 37: flow.v1.ErasablePage
+	(*Erasable)(nil),                // 38: flow.v1.Erasable
+	(*ReleaseProgress)(nil),         // 39: flow.v1.ReleaseProgress
+	(*CallPage)(nil),                // 40: flow.v1.CallPage
+	(*Stats)(nil),                   // 41: flow.v1.Stats
+	(*AwaitRequest)(nil),            // 42: flow.v1.AwaitRequest
+	(*AwaitResponse)(nil),           // 43: flow.v1.AwaitResponse
+	(*AwaitSomeRequest)(nil),        // 44: flow.v1.AwaitSomeRequest
+	(*AwaitSomeResponse)(nil),       // 45: flow.v1.AwaitSomeResponse
+	(*ActorEnvelope)(nil),           // 46: flow.v1.ActorEnvelope
+	(*Starts)(nil),                  // 47: flow.v1.Starts
+	(*KeepAlive)(nil),               // 48: flow.v1.KeepAlive
+	(*KeepAliveAck)(nil),            // 49: flow.v1.KeepAliveAck
+	(*Held)(nil),                    // 50: flow.v1.Held
+	(*SessionUnknown)(nil),          // 51: flow.v1.SessionUnknown
+	(*Panic)(nil),                   // 52: flow.v1.Panic
+	(*CallRequest)(nil),             // 53: flow.v1.CallRequest
+	(*CallResponse)(nil),            // 54: flow.v1.CallResponse
+	(*ServersRequest)(nil),          // 55: flow.v1.ServersRequest
+	(*ServersResponse)(nil),         // 56: flow.v1.ServersResponse
+	(*Server)(nil),                  // 57: flow.v1.Server
+	(*Gossip)(nil),                  // 58: flow.v1.Gossip
+	(*PlacementsRequest)(nil),       // 59: flow.v1.PlacementsRequest
+	(*PlacementsResponse)(nil),      // 60: flow.v1.PlacementsResponse
+	(*HostedRequest)(nil),           // 61: flow.v1.HostedRequest
+	(*HostedResponse)(nil),          // 62: flow.v1.HostedResponse
+	(*DigestRequest)(nil),           // 63: flow.v1.DigestRequest
+	(*DigestResponse)(nil),          // 64: flow.v1.DigestResponse
+	(*ExplainQuery)(nil),            // 65: flow.v1.ExplainQuery
+	(*LogsQuery)(nil),               // 66: flow.v1.LogsQuery
+	(*PollRequest)(nil),             // 67: flow.v1.PollRequest
+	(*PollResponse)(nil),            // 68: flow.v1.PollResponse
+	(*SlotsQuery)(nil),              // 69: flow.v1.SlotsQuery
+	(*HistoryQuery)(nil),            // 70: flow.v1.HistoryQuery
+	(*MetricsQuery)(nil),            // 71: flow.v1.MetricsQuery
+	(*StoredMetrics)(nil),           // 72: flow.v1.StoredMetrics
+	(*StoredSeries)(nil),            // 73: flow.v1.StoredSeries
+	(*StoredStep)(nil),              // 74: flow.v1.StoredStep
+	(*BusiestQuery)(nil),            // 75: flow.v1.BusiestQuery
+	(*RankedSocket)(nil),            // 76: flow.v1.RankedSocket
+	(*ActivityQuery)(nil),           // 77: flow.v1.ActivityQuery
+	(*SocketActivity)(nil),          // 78: flow.v1.SocketActivity
+	(*PrintedQuery)(nil),            // 79: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),           // 80: flow.v1.PrintedAnswer
+	(*StagedManifest)(nil),          // 81: flow.v1.StagedManifest
+	(*PreviousCode)(nil),            // 82: flow.v1.PreviousCode
+	(*StoredVersions)(nil),          // 83: flow.v1.StoredVersions
+	(*StoredVersion)(nil),           // 84: flow.v1.StoredVersion
+	(*MapQuery)(nil),                // 85: flow.v1.MapQuery
+	(*ReadQuery)(nil),               // 86: flow.v1.ReadQuery
+	(*ReadPlan)(nil),                // 87: flow.v1.ReadPlan
+	(*ReadSlot)(nil),                // 88: flow.v1.ReadSlot
+	(*ReadState)(nil),               // 89: flow.v1.ReadState
+	(*SlotRead)(nil),                // 90: flow.v1.SlotRead
+	(*ReadOutcome)(nil),             // 91: flow.v1.ReadOutcome
+	(*OpenReadQuery)(nil),           // 92: flow.v1.OpenReadQuery
+	(*NotificationsQuery)(nil),      // 93: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 94: flow.v1.ActorsQuery
+	(*CodeQuery)(nil),               // 95: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 96: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 97: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 98: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 99: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 100: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 101: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 102: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 103: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 104: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 105: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 106: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 107: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 108: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 109: flow.v1.WorkerAssignment
+	(*WorkerProbeRequest)(nil),      // 110: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 111: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 112: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 113: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 114: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 115: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 116: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 117: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 118: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 119: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 120: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 121: flow.v1.LeaseStatus
+	(*StoredExpectations)(nil),      // 122: flow.v1.StoredExpectations
+	nil,                             // 123: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 124: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 125: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 126: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 127: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 128: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 129: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 130: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 131: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 132: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 133: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 134: flow.v1.RepairCall
+	(*ListLimitsRequest)(nil),       // 135: flow.v1.ListLimitsRequest
+	(*GetDemandRequest)(nil),        // 136: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 137: flow.v1.Sight
+	(CallState)(0),                  // 138: flow.v1.CallState
+	(*Progress)(nil),                // 139: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 140: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 141: flow.v1.DeadLetter
+	(*Call)(nil),                    // 142: flow.v1.Call
+	(*Gate)(nil),                    // 143: flow.v1.Gate
+	(*ScheduleState)(nil),           // 144: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 145: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 146: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 147: flow.v1.Replies
+	(*SinkProgress)(nil),            // 148: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 149: flow.v1.SourceReport
+	(*Pressure)(nil),                // 150: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 151: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 152: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 153: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 154: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 155: flow.v1.Journal
+	(*MapPage)(nil),                 // 156: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 157: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 158: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 159: flow.v1.BlobRecords
+	(*Recording)(nil),               // 160: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 161: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 162: flow.v1.EraseActor
+	(*ActorData)(nil),               // 163: flow.v1.ActorData
+	(*GroupLoad)(nil),               // 164: flow.v1.GroupLoad
+	(*Start)(nil),                   // 165: flow.v1.Start
+	(*Enqueue)(nil),                 // 166: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 167: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 168: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 169: flow.v1.Notice
+	(*LogPlace)(nil),                // 170: flow.v1.LogPlace
+	(*Manifest)(nil),                // 171: flow.v1.Manifest
+	(*Code)(nil),                    // 172: flow.v1.Code
+	(*Function)(nil),                // 173: flow.v1.Function
+	(*MissingMethod)(nil),           // 174: flow.v1.MissingMethod
+	(*MapRange)(nil),                // 175: flow.v1.MapRange
+	(*MapInfo)(nil),                 // 176: flow.v1.MapInfo
+	(*Failure)(nil),                 // 177: flow.v1.Failure
+	(*ActorFilter)(nil),             // 178: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 179: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 180: flow.v1.Object
+	(*Repository)(nil),              // 181: flow.v1.Repository
+	(*SetUpload)(nil),               // 182: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 183: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	117, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
-	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	118, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
-	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
-	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
-	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
-	26,  // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
-	29,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
-	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
-	63,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
-	64,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	119, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
-	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
-	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	120, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	121, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
-	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
-	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
-	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
-	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
-	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
-	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	122, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	85,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	123, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	124, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	125, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
-	89,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	126, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
-	86,  // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
-	33,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
-	32,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
-	37,  // 32: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	83,  // 33: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	84,  // 34: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	69,  // 35: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	73,  // 36: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	75,  // 37: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 38: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	104, // 39: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	105, // 40: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	92,  // 41: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 42: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	111, // 43: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	90,  // 44: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	127, // 45: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	118, // 46: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	9,   // 47: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	128, // 48: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	114, // 49: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	115, // 50: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	129, // 51: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	130, // 52: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	116, // 53: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 54: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 55: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	131, // 56: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	132, // 57: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	133, // 58: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	38,  // 59: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	39,  // 60: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	134, // 61: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 62: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	135, // 63: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 64: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 65: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	136, // 66: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	137, // 67: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	138, // 68: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	139, // 69: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	140, // 70: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	141, // 71: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 72: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 73: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	142, // 74: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	143, // 75: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
-	144, // 76: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	145, // 77: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	146, // 78: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	117, // 79: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	91,  // 80: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	88,  // 81: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	34,  // 82: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
-	35,  // 83: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	37,  // 84: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	147, // 85: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	148, // 86: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	70,  // 87: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	74,  // 88: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	76,  // 89: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 90: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	149, // 91: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	150, // 92: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	106, // 93: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	151, // 94: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	93,  // 95: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	112, // 96: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	152, // 97: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	153, // 98: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	154, // 99: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	36,  // 100: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	133, // 101: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	133, // 102: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	133, // 103: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	155, // 104: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	48,  // 105: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	48,  // 106: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	156, // 107: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	133, // 108: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	55,  // 109: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	157, // 110: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	158, // 111: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	159, // 112: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	71,  // 113: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	72,  // 114: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	72,  // 115: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	160, // 116: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	160, // 117: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	130, // 118: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	161, // 119: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	161, // 120: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	162, // 121: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	163, // 122: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	82,  // 123: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	162, // 124: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	164, // 125: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	165, // 126: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	86,  // 127: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	162, // 128: flow.v1.Pin.code:type_name -> flow.v1.Code
-	166, // 129: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	96,  // 130: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	96,  // 131: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	158, // 132: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	167, // 133: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	168, // 134: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	100, // 135: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	167, // 136: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	99,  // 137: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	167, // 138: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	167, // 139: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	167, // 140: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	169, // 141: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	170, // 142: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 143: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	144, // [144:144] is the sub-list for method output_type
-	144, // [144:144] is the sub-list for method input_type
-	144, // [144:144] is the sub-list for extension type_name
-	144, // [144:144] is the sub-list for extension extendee
-	0,   // [0:144] is the sub-list for field type_name
+	126, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	23,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
+	127, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	24,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
+	25,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
+	26,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
+	28,  // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
+	31,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
+	29,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
+	65,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
+	66,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
+	128, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	7,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
+	8,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
+	129, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	130, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	9,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
+	12,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
+	14,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
+	15,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
+	16,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
+	17,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
+	131, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	94,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	132, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	133, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	134, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	98,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	135, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	95,  // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	35,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
+	34,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
+	39,  // 32: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
+	86,  // 33: flow.v1.QueryRequest.read:type_name -> flow.v1.ReadQuery
+	85,  // 34: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	93,  // 35: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	71,  // 36: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	75,  // 37: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	77,  // 38: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	10,  // 39: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	113, // 40: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	114, // 41: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	101, // 42: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	22,  // 43: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	120, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	99,  // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	136, // 46: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	127, // 47: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	11,  // 48: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
+	137, // 49: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	123, // 50: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	124, // 51: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	138, // 52: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	139, // 53: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	125, // 54: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	21,  // 55: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	18,  // 56: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	140, // 57: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	141, // 58: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	142, // 59: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	40,  // 60: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	41,  // 61: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	143, // 62: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	27,  // 63: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	144, // 64: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	32,  // 65: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	30,  // 66: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	145, // 67: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	146, // 68: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	147, // 69: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	148, // 70: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	149, // 71: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	150, // 72: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	13,  // 73: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	20,  // 74: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	151, // 75: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	152, // 76: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	153, // 77: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	154, // 78: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	155, // 79: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	126, // 80: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	100, // 81: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	97,  // 82: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	36,  // 83: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	37,  // 84: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	39,  // 85: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	87,  // 86: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
+	156, // 87: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	157, // 88: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	72,  // 89: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	76,  // 90: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	78,  // 91: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	11,  // 92: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	158, // 93: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	159, // 94: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	115, // 95: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	160, // 96: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	102, // 97: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	121, // 98: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	161, // 99: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	162, // 100: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	163, // 101: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	38,  // 102: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	142, // 103: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	164, // 104: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
+	142, // 105: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	142, // 106: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	165, // 107: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	50,  // 108: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	50,  // 109: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	166, // 110: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	142, // 111: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	57,  // 112: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	167, // 113: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	168, // 114: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	169, // 115: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	73,  // 116: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	74,  // 117: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	74,  // 118: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	170, // 119: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	170, // 120: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	139, // 121: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	171, // 122: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	171, // 123: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	172, // 124: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	173, // 125: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	84,  // 126: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	174, // 127: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
+	172, // 128: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	175, // 129: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	0,   // 130: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
+	165, // 131: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
+	88,  // 132: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
+	89,  // 133: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
+	0,   // 134: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
+	176, // 135: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
+	165, // 136: flow.v1.SlotRead.start:type_name -> flow.v1.Start
+	1,   // 137: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
+	177, // 138: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
+	0,   // 139: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
+	175, // 140: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
+	178, // 141: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	95,  // 142: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	172, // 143: flow.v1.Pin.code:type_name -> flow.v1.Code
+	179, // 144: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	105, // 145: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	105, // 146: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	168, // 147: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	180, // 148: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	181, // 149: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	109, // 150: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	180, // 151: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	108, // 152: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	180, // 153: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	180, // 154: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	180, // 155: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	182, // 156: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	183, // 157: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	19,  // 158: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	159, // [159:159] is the sub-list for method output_type
+	159, // [159:159] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -9966,6 +10774,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_ActorData)(nil),
 		(*QueryRequest_Erasable)(nil),
 		(*QueryRequest_Release)(nil),
+		(*QueryRequest_Read)(nil),
 		(*QueryRequest_Map)(nil),
 		(*QueryRequest_Notifications)(nil),
 		(*QueryRequest_Metrics)(nil),
@@ -9983,8 +10792,8 @@ func file_messages_peer_proto_init() {
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[33].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[61].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[85].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[103].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[92].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[110].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -9995,13 +10804,14 @@ func file_messages_peer_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   117,
+			NumEnums:      2,
+			NumMessages:   124,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_messages_peer_proto_goTypes,
 		DependencyIndexes: file_messages_peer_proto_depIdxs,
+		EnumInfos:         file_messages_peer_proto_enumTypes,
 		MessageInfos:      file_messages_peer_proto_msgTypes,
 	}.Build()
 	File_messages_peer_proto = out.File

@@ -845,6 +845,128 @@ func (x *FormerCode) GetCanary() *CanaryRoute {
 	return nil
 }
 
+// CodeSources lists the distinct sources of a processor's code, in the order of their first arrival.
+type CodeSources struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sources       []*CodeSource          `protobuf:"bytes,1,rep,name=sources,proto3" json:"sources,omitempty"`
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // when the list was created, in microseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeSources) Reset() {
+	*x = CodeSources{}
+	mi := &file_messages_workflow_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeSources) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeSources) ProtoMessage() {}
+
+func (x *CodeSources) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_workflow_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeSources.ProtoReflect.Descriptor instead.
+func (*CodeSources) Descriptor() ([]byte, []int) {
+	return file_messages_workflow_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *CodeSources) GetSources() []*CodeSource {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *CodeSources) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+// CodeSource is a commit, or all the versions that differ only in their labels.
+type CodeSource struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hash          string                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	Arrived       int64                  `protobuf:"varint,2,opt,name=arrived,proto3" json:"arrived,omitempty"` // microseconds; 0 if it is unknown
+	Patches       []string               `protobuf:"bytes,3,rep,name=patches,proto3" json:"patches,omitempty"`  // the patches that calls have used on it, sorted
+	Dropped       []string               `protobuf:"bytes,4,rep,name=dropped,proto3" json:"dropped,omitempty"`  // the patches that calls stopped using when they moved to it, sorted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeSource) Reset() {
+	*x = CodeSource{}
+	mi := &file_messages_workflow_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeSource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeSource) ProtoMessage() {}
+
+func (x *CodeSource) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_workflow_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeSource.ProtoReflect.Descriptor instead.
+func (*CodeSource) Descriptor() ([]byte, []int) {
+	return file_messages_workflow_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CodeSource) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *CodeSource) GetArrived() int64 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
+}
+
+func (x *CodeSource) GetPatches() []string {
+	if x != nil {
+		return x.Patches
+	}
+	return nil
+}
+
+func (x *CodeSource) GetDropped() []string {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 var File_messages_workflow_proto protoreflect.FileDescriptor
 
 const file_messages_workflow_proto_rawDesc = "" +
@@ -923,7 +1045,16 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\x04code\x18\x02 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x04R\x05since\x12\x1b\n" +
 	"\breplaced\x18\x84\x02 \x01(\x03R\breplaced\x12-\n" +
-	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canaryB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canary\"R\n" +
+	"\vCodeSources\x12-\n" +
+	"\asources\x18\x01 \x03(\v2\x13.flow.v1.CodeSourceR\asources\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\"n\n" +
+	"\n" +
+	"CodeSource\x12\x12\n" +
+	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x18\n" +
+	"\aarrived\x18\x02 \x01(\x03R\aarrived\x12\x18\n" +
+	"\apatches\x18\x03 \x03(\tR\apatches\x12\x18\n" +
+	"\adropped\x18\x04 \x03(\tR\adroppedB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_workflow_proto_rawDescOnce sync.Once
@@ -937,7 +1068,7 @@ func file_messages_workflow_proto_rawDescGZIP() []byte {
 	return file_messages_workflow_proto_rawDescData
 }
 
-var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_messages_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_messages_workflow_proto_goTypes = []any{
 	(*Parts)(nil),         // 0: flow.v1.Parts
 	(*WorkflowState)(nil), // 1: flow.v1.WorkflowState
@@ -948,25 +1079,28 @@ var file_messages_workflow_proto_goTypes = []any{
 	(*Joining)(nil),       // 6: flow.v1.Joining
 	(*FormerCodes)(nil),   // 7: flow.v1.FormerCodes
 	(*FormerCode)(nil),    // 8: flow.v1.FormerCode
-	(*Part)(nil),          // 9: flow.v1.Part
-	(*Rerun)(nil),         // 10: flow.v1.Rerun
-	(*Code)(nil),          // 11: flow.v1.Code
-	(*CanaryRoute)(nil),   // 12: flow.v1.CanaryRoute
+	(*CodeSources)(nil),   // 9: flow.v1.CodeSources
+	(*CodeSource)(nil),    // 10: flow.v1.CodeSource
+	(*Part)(nil),          // 11: flow.v1.Part
+	(*Rerun)(nil),         // 12: flow.v1.Rerun
+	(*Code)(nil),          // 13: flow.v1.Code
+	(*CanaryRoute)(nil),   // 14: flow.v1.CanaryRoute
 }
 var file_messages_workflow_proto_depIdxs = []int32{
-	9,  // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
-	10, // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
+	11, // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
+	12, // 1: flow.v1.WorkflowState.rerun:type_name -> flow.v1.Rerun
 	5,  // 2: flow.v1.OpenList.splitting:type_name -> flow.v1.Splitting
 	6,  // 3: flow.v1.OpenList.joining:type_name -> flow.v1.Joining
 	4,  // 4: flow.v1.OpenList.outcomes:type_name -> flow.v1.Outcomes
 	8,  // 5: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
-	11, // 6: flow.v1.FormerCode.code:type_name -> flow.v1.Code
-	12, // 7: flow.v1.FormerCode.canary:type_name -> flow.v1.CanaryRoute
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	13, // 6: flow.v1.FormerCode.code:type_name -> flow.v1.Code
+	14, // 7: flow.v1.FormerCode.canary:type_name -> flow.v1.CanaryRoute
+	10, // 8: flow.v1.CodeSources.sources:type_name -> flow.v1.CodeSource
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_messages_workflow_proto_init() }
@@ -982,7 +1116,7 @@ func file_messages_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_workflow_proto_rawDesc), len(file_messages_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -268,6 +268,8 @@ const (
 	ActorsPruneIndexesProcedure = "/flow.v1.Actors/PruneIndexes"
 	// ActorsGetProcedure is the fully-qualified name of the Actors's Get RPC.
 	ActorsGetProcedure = "/flow.v1.Actors/Get"
+	// ActorsReadProcedure is the fully-qualified name of the Actors's Read RPC.
+	ActorsReadProcedure = "/flow.v1.Actors/Read"
 	// ActorsReadMapProcedure is the fully-qualified name of the Actors's ReadMap RPC.
 	ActorsReadMapProcedure = "/flow.v1.Actors/ReadMap"
 	// ActorsWatchProcedure is the fully-qualified name of the Actors's Watch RPC.
@@ -3432,6 +3434,11 @@ type ActorsClient interface {
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
+	// Runs a read-only method on the latest committed state, without storing a call. The response is
+	// `finished` or `failed`, and its ID cannot be looked up. A read that needs the log becomes an
+	// ordinary call, and has the response of `Tasks/Run`. Fails with INVALID if the method is not
+	// read-only, or if the request has a key, delay, priority, tag or policy.
+	Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
 	// Returns a page of the entries of an actor's stored map, in the order of their keys.
 	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
 	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
@@ -3479,6 +3486,12 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 			connect.WithSchema(actorsMethods.ByName("Get")),
 			connect.WithClientOptions(opts...),
 		),
+		read: connect.NewClient[messages.RunRequest, messages.CallInfo](
+			httpClient,
+			baseURL+ActorsReadProcedure,
+			connect.WithSchema(actorsMethods.ByName("Read")),
+			connect.WithClientOptions(opts...),
+		),
 		readMap: connect.NewClient[messages.ReadMapRequest, messages.MapPage](
 			httpClient,
 			baseURL+ActorsReadMapProcedure,
@@ -3512,6 +3525,7 @@ type actorsClient struct {
 	find         *connect.Client[messages.FindActorsRequest, messages.ListActorsResponse]
 	pruneIndexes *connect.Client[messages.PruneIndexesRequest, messages.PruneIndexesResponse]
 	get          *connect.Client[messages.GetActorRequest, messages.ActorInfo]
+	read         *connect.Client[messages.RunRequest, messages.CallInfo]
 	readMap      *connect.Client[messages.ReadMapRequest, messages.MapPage]
 	watch        *connect.Client[messages.WatchActorRequest, messages.WatchActorResponse]
 	set          *connect.Client[messages.SetActorRequest, messages.ActorInfo]
@@ -3536,6 +3550,11 @@ func (c *actorsClient) PruneIndexes(ctx context.Context, req *connect.Request[me
 // Get calls flow.v1.Actors.Get.
 func (c *actorsClient) Get(ctx context.Context, req *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error) {
 	return c.get.CallUnary(ctx, req)
+}
+
+// Read calls flow.v1.Actors.Read.
+func (c *actorsClient) Read(ctx context.Context, req *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
+	return c.read.CallUnary(ctx, req)
 }
 
 // ReadMap calls flow.v1.Actors.ReadMap.
@@ -3570,6 +3589,11 @@ type ActorsHandler interface {
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
+	// Runs a read-only method on the latest committed state, without storing a call. The response is
+	// `finished` or `failed`, and its ID cannot be looked up. A read that needs the log becomes an
+	// ordinary call, and has the response of `Tasks/Run`. Fails with INVALID if the method is not
+	// read-only, or if the request has a key, delay, priority, tag or policy.
+	Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
 	// Returns a page of the entries of an actor's stored map, in the order of their keys.
 	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
 	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
@@ -3613,6 +3637,12 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 		connect.WithSchema(actorsMethods.ByName("Get")),
 		connect.WithHandlerOptions(opts...),
 	)
+	actorsReadHandler := connect.NewUnaryHandler(
+		ActorsReadProcedure,
+		svc.Read,
+		connect.WithSchema(actorsMethods.ByName("Read")),
+		connect.WithHandlerOptions(opts...),
+	)
 	actorsReadMapHandler := connect.NewUnaryHandler(
 		ActorsReadMapProcedure,
 		svc.ReadMap,
@@ -3647,6 +3677,8 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 			actorsPruneIndexesHandler.ServeHTTP(w, r)
 		case ActorsGetProcedure:
 			actorsGetHandler.ServeHTTP(w, r)
+		case ActorsReadProcedure:
+			actorsReadHandler.ServeHTTP(w, r)
 		case ActorsReadMapProcedure:
 			actorsReadMapHandler.ServeHTTP(w, r)
 		case ActorsWatchProcedure:
@@ -3678,6 +3710,10 @@ func (UnimplementedActorsHandler) PruneIndexes(context.Context, *connect.Request
 
 func (UnimplementedActorsHandler) Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Get is not implemented"))
+}
+
+func (UnimplementedActorsHandler) Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Read is not implemented"))
 }
 
 func (UnimplementedActorsHandler) ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error) {

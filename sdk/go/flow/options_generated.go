@@ -118,12 +118,12 @@ func KeyRate(value string) Option {
 	return Option{"KeyRate", "key_rate", value, onTask | onDurable | onLimit}
 }
 
-// MaxWaiting sets max_waiting: maximum number of waiting calls for each value of the argument named
-// by [Per]; further calls are rejected; 0 means no limit.
+// MaxWaiting sets max_waiting: maximum number of waiting calls for each actor, or for each value of
+// the argument named by [Per]; further calls are rejected; 0 means no limit.
 //
-// It applies to [HandleTask], [HandleDurable].
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
 func MaxWaiting(n int) Option {
-	return Option{"MaxWaiting", "max_waiting", n, onTask | onDurable}
+	return Option{"MaxWaiting", "max_waiting", n, onTask | onDurable | onMethod | onDurableMethod}
 }
 
 // Busy sets busy: what to do with a new call when its group of calls (see [Per]) is at its

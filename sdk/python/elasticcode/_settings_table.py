@@ -84,6 +84,7 @@ if TYPE_CHECKING:
         run_ahead: bool | None
         alone: bool | None
         shared_limit: Limit | str | None
+        max_waiting: int | None
         expire: float | str | timedelta | None
         description: str | None
 
@@ -162,6 +163,7 @@ ACTOR = {
     "run_ahead": "run_ahead",
     "alone": "alone",
     "shared_limit": "shared_limit",
+    "max_waiting": "max_waiting",
     "expire": "expire",
     "description": "description",
 }

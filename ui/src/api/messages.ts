@@ -103,6 +103,7 @@ export interface Methods {
   "Actors/Find": { request: FindActorsRequest; response: ListActorsResponse };
   "Actors/PruneIndexes": { request: PruneIndexesRequest; response: PruneIndexesResponse };
   "Actors/Get": { request: GetActorRequest; response: ActorInfo };
+  "Actors/Read": { request: RunRequest; response: CallInfo };
   "Actors/ReadMap": { request: ReadMapRequest; response: MapPage };
   "Actors/Watch": { request: WatchActorRequest; response: WatchActorResponse };
   "Actors/Set": { request: SetActorRequest; response: ActorInfo };
@@ -244,6 +245,7 @@ export interface Failure {
   attributes?: string;
   cause?: Failure;
   members?: Failure[];
+  misfit?: string;
 }
 
 export interface Event {
@@ -279,6 +281,7 @@ export interface Awaited {
   question?: string;
   hasSchema?: boolean;
   schema?: string;
+  questionHash?: string;
 }
 
 export interface Progress {
@@ -297,6 +300,7 @@ export interface SubmitResponse {
   position?: Position;
   dropped?: boolean;
   warning?: string;
+  reusedAnswers?: string[];
 }
 
 export interface SubmitBatchRequest {
@@ -361,6 +365,7 @@ export interface ErrorInfo {
   leader?: string;
   retryAfter?: string;
   wrongArguments?: boolean;
+  actorFull?: boolean;
   location?: Location;
 }
 
@@ -706,6 +711,8 @@ export interface ActorFilter {
   stop?: string;
   excludeStart?: boolean;
   includeStop?: boolean;
+  byValue?: boolean;
+  asStored?: boolean;
 }
 
 export interface Erasure {
@@ -1030,6 +1037,7 @@ export interface Processor {
   nodeCpus?: number;
   callTarget?: number;
   waitForCode?: string;
+  mixedMethods?: boolean;
 }
 
 export interface Code {
@@ -1140,6 +1148,7 @@ export interface Task {
   retired?: boolean;
   webhook?: Webhook;
   inputSchema?: string;
+  stateSchema?: string;
   edition?: number;
 }
 
@@ -1452,6 +1461,8 @@ export interface ObjectResponse {
   transferredSchedules?: string;
   stoppedSchedules?: string;
   versions?: VersionStatus[];
+  unconfirmed?: string[];
+  codeChanges?: CodeChange[];
 }
 
 export interface Gate {
@@ -1543,6 +1554,13 @@ export interface VersionStatus {
   warning?: string;
 }
 
+export interface CodeChange {
+  processor?: string;
+  subject?: string;
+  message?: string;
+  remedy?: string;
+}
+
 export interface UpdateRequest {
   kind?: Kind;
   name?: string;
@@ -1568,6 +1586,7 @@ export interface GetRequest {
   name?: string;
   after?: Position;
   pins?: boolean;
+  codeChanges?: boolean;
 }
 
 export interface ListRequest {
@@ -1576,6 +1595,7 @@ export interface ListRequest {
   pageToken?: string;
   filter?: string;
   after?: Position;
+  codeChanges?: boolean;
 }
 
 export interface ListResponse {
@@ -1583,6 +1603,7 @@ export interface ListResponse {
   total?: string;
   nextPageToken?: string;
   asOf?: Position;
+  codeChanges?: CodeChange[];
 }
 
 export interface ControlRequest {
@@ -1596,6 +1617,7 @@ export interface ControlRequest {
 export interface InspectRequest {
   processor?: Processor;
   of?: string;
+  sockets?: Object[];
 }
 
 export interface InspectResponse {
@@ -1617,6 +1639,7 @@ export interface Function {
   retired?: boolean;
   webhook?: Webhook;
   inputSchema?: string;
+  stateSchema?: string;
   edition?: number;
   nodeConcurrency?: number;
 }
@@ -1825,6 +1848,14 @@ export interface GroupInfo {
   logAhead?: string;
   jumpedAt?: string;
   mismatched?: string[];
+  load?: GroupLoad;
+}
+
+export interface GroupLoad {
+  applyBusy?: number;
+  stateBytes?: string;
+  logRate?: string;
+  logCapacity?: string;
 }
 
 export interface BackupStatus {
@@ -2170,6 +2201,10 @@ export interface Turn {
   discarded?: DiscardedAnswer[];
   attempt?: number;
   patches?: string[];
+  accepted?: JournalRef[];
+  oldBranches?: string[];
+  newBranches?: string[];
+  commit?: string;
 }
 
 export interface TurnInput {
@@ -2186,6 +2221,8 @@ export interface TurnInput {
   ask?: string;
   order?: string;
   commit?: string;
+  questionHash?: string;
+  askAgain?: boolean;
 }
 
 export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
@@ -2228,11 +2265,16 @@ export interface DiscardedAnswer {
   reason?: string;
 }
 
+export interface JournalRef {
+  number?: number;
+}
+
 export interface RewindPlan {
   skipped?: boolean;
   turn?: number;
   children?: number;
   openChildren?: number;
+  answers?: string[];
 }
 
 export interface ExportSummary {
@@ -2254,6 +2296,7 @@ export interface ImportRequest {
   reminderMethods?: string[];
   uploads?: string[];
   importId?: string;
+  together?: boolean;
 }
 
 export interface ImportedActor {
@@ -2271,6 +2314,7 @@ export interface ReminderInfo {
   call?: string;
   due?: string;
   every?: string;
+  stalled?: string;
 }
 
 export interface MapWrites {
@@ -2286,12 +2330,15 @@ export interface MapEntry {
 export interface ImportResponse {
   results?: ImportResult[];
   lastErasure?: string;
+  stateSchema?: string;
+  app?: string;
 }
 
 export interface ImportResult {
   outcome?: ImportOutcome;
   attribute?: string;
   generation?: string;
+  holders?: string[];
 }
 
 export type ImportOutcome = "IMPORT_UNSPECIFIED" | "IMPORT_CREATED" | "IMPORT_REPLACED" | "IMPORT_IDENTICAL" | "IMPORT_DIFFERENT" | "IMPORT_BUSY" | "IMPORT_NOT_UNIQUE" | "IMPORT_STAGED";
@@ -2483,6 +2530,7 @@ export interface RerunRequest {
   owner?: string;
   sameCode?: boolean;
   fromTurn?: number;
+  askAgain?: boolean;
 }
 
 export interface SteerRequest {
@@ -2622,6 +2670,7 @@ export interface Mailbox {
   paused?: boolean;
   overridden?: boolean;
   cachedUntil?: string;
+  stalled?: string;
 }
 
 export interface UpdateMailboxRequest {
@@ -2750,6 +2799,8 @@ export interface IndexInfo {
   building?: boolean;
   progress?: string;
   undeclared?: boolean;
+  valueType?: string;
+  problem?: string;
 }
 
 export interface FindActorsRequest {
@@ -2849,6 +2900,7 @@ export interface RewindRequest {
   skipCurrent?: boolean;
   dryRun?: boolean;
   key?: string;
+  askAgain?: boolean;
 }
 
 export interface RewindResponse {
@@ -2866,6 +2918,9 @@ export interface RepairCallsRequest {
   allowCompensated?: boolean;
   dryRun?: boolean;
   key?: string;
+  askAgain?: boolean;
+  moreCodes?: string[];
+  failed?: boolean;
 }
 
 export interface RepairCallsResponse {
@@ -2880,6 +2935,7 @@ export interface RepairedCall {
   reason?: string;
   from?: string;
   socket?: string;
+  codes?: string[];
 }
 
 export type CallRepair = "CALL_REPAIR_UNAFFECTED" | "CALL_REPAIR_REWOUND" | "CALL_REPAIR_RERUN" | "CALL_REPAIR_HAS_RERUN" | "CALL_REPAIR_CURRENT" | "CALL_REPAIR_ENDED" | "CALL_REPAIR_CHILD" | "CALL_REPAIR_UNKNOWN" | "CALL_REPAIR_COMPENSATED" | "CALL_REPAIR_DENIED" | "CALL_REPAIR_FAILED" | "CALL_REPAIR_PINNED";
@@ -3146,6 +3202,7 @@ export interface ComposePlan {
   inverse?: string;
   position?: Position;
   pending?: boolean;
+  unconfirmed?: string[];
 }
 
 export interface ComposeChange {
