@@ -22,6 +22,9 @@ func addDetails(f *messages.Failure, text string) {
 	}
 	if (protojson.UnmarshalOptions{RecursionLimit: maxDetailsDepth}).Unmarshal([]byte(text), &details) == nil {
 		f.Attributes, f.Cause, f.Members = details.Attributes, details.Cause, details.Members
+		if details.Misfit == messages.MisfitState || details.Misfit == messages.MisfitArguments {
+			f.Misfit = details.Misfit
+		}
 	}
 }
 

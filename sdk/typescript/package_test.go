@@ -20,7 +20,7 @@ func TestClient(t *testing.T) {
 	if err := os.CopyFS(dir+"/tests", os.DirFS("tests")); err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range []string{"client.cjs", "browser.mjs", "declarations.cjs", "edge.mjs"} {
+	for _, file := range []string{"client.cjs", "browser.mjs", "declarations.cjs", "edge.mjs", "class_fields.cjs"} {
 		if output, err := exec.CommandContext(t.Context(), node, dir+"/tests/"+file).CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", file, err, output)
 		}

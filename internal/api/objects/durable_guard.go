@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/code/annotation"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -36,6 +37,10 @@ func supportedFunctions(level uint32, module string, functions []*messages.Funct
 		return nil, err
 	}
 	if err := model.KnowsLimitsOf(level, &messages.Manifest{Functions: functions}); err != nil {
+		return nil, err
+	}
+	functions, err := annotation.StatesAt(level, model.LowLevelKind(level), functions)
+	if err != nil {
 		return nil, err
 	}
 	if level < messages.LevelBlobs {

@@ -34,6 +34,7 @@ func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messag
 			Hook              bool // @on_start or @around_call
 			Pure              bool
 			Mistyped          string // describes a parameter whose declared type JSON cannot represent
+			StateSchema       string `json:"state_schema"`
 			Webhook           *messages.Webhook
 			Settings          []struct {
 				Name, Value string
@@ -60,7 +61,7 @@ func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messag
 		if m.Pure != nil {
 			m.Pure[f.Name] = f.Pure
 		}
-		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook}
+		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook, StateSchema: annotation.FitState(f.StateSchema, messages.MaxManifest)}
 		for _, s := range f.Settings {
 			function.Settings = append(function.Settings, &messages.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})
 		}

@@ -33,7 +33,7 @@ func ApplyOverrides(m Module, functions []*messages.Function, overrides []*messa
 		}
 		at := slices.IndexFunc(functions, func(f *messages.Function) bool { return f.Name == o.GetFunction() })
 		put := found[0]
-		put.Code, put.Mixin, put.Source = o.GetCode(), o.GetMixin(), ""
+		put.Code, put.Mixin, put.Source, put.StateSchema = o.GetCode(), o.GetMixin(), "", ""
 		switch {
 		case at < 0 && !o.GetMixin():
 			return nil, messages.Errorf(messages.NotFound, op, subject, "module %s has no such function to replace", m.Name).
@@ -44,7 +44,7 @@ func ApplyOverrides(m Module, functions []*messages.Function, overrides []*messa
 			return nil, messages.Errorf(messages.Conflict, op, subject, "module %s already has this function", m.Name).
 				WithHint("--mixin only adds new functions; omit --mixin to replace the function")
 		default:
-			put.Source = functions[at].Source
+			put.Source, put.StateSchema = functions[at].Source, functions[at].StateSchema
 			if put.Kind == messages.FunctionKind_FUNCTION_METHOD { // the worker marks it like the old method
 				put.Kind, put.Settings = functions[at].Kind, functions[at].Settings
 			}

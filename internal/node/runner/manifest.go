@@ -29,6 +29,7 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 		return nil, fmt.Errorf("the app has an invalid setting: %w", err)
 	}
 	m := withUndeclared(reported)
+	states := takeStateSchemas(m.Functions)
 	if err := setting.Resolve(m); err != nil {
 		return nil, err
 	}
@@ -50,6 +51,7 @@ func readManifest(text string, masked *mask) (*messages.Manifest, error) {
 	if err == nil && reported.Undeclared != nil {
 		m.Undeclared = &messages.Manifest{Functions: reported.Undeclared.Functions, Sockets: reported.Undeclared.Sockets}
 	}
+	states.restore(m)
 	return m, err
 }
 

@@ -22,6 +22,7 @@ func readModuleManifest(env *messages.Environment, text string, masked *mask) (*
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the module's functions: %w", err)
 	}
+	states := takeStateSchemas(slices.Concat(m.Functions, reported.Functions))
 	for _, f := range reported.Functions {
 		m.Functions = mergeFunction(m.Functions, f, env.Language == messages.NodeJS)
 	}
@@ -42,7 +43,9 @@ func readModuleManifest(env *messages.Environment, text string, masked *mask) (*
 	if err := checkManifest(m); err != nil {
 		return nil, err
 	}
-	return completeManifest(m, reported.Warnings, masked)
+	m, err = completeManifest(m, reported.Warnings, masked)
+	states.restore(m)
+	return m, err
 }
 
 // mergeFunction adds an inherited method or a declared function, or completes a function that the parser has found.

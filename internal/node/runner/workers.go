@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/actors/agent"
+	"github.com/elasticcode/flow/internal/code/annotation"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/internal/worker/contract"
@@ -163,6 +164,9 @@ func (w Workers) ready(m *messages.Manifest, err error) agent.Ready {
 	}
 	if err == nil && w.Level != nil {
 		err = model.KnowsDeclaredStalls(w.Level(), m)
+	}
+	if err == nil && w.Level != nil {
+		m.Functions, err = annotation.StatesAt(w.Level(), model.LowLevelKind(w.Level()), m.Functions)
 	}
 	if err != nil {
 		return agent.Ready{Err: err}

@@ -101,6 +101,9 @@ func (c *change) setFunction(processor *messages.Object, f *messages.Function) {
 	if FeatureLevel(c) >= messages.LevelInputSchemas {
 		task.InputSchema = f.InputSchema
 	}
+	if FeatureLevel(c) >= messages.LevelStoredNames {
+		task.StateSchema = f.StateSchema
+	}
 	if FeatureLevel(c) >= messages.LevelProjects {
 		task.Edition = f.Edition
 		if processor.GetProcessor().App != "" && !f.Retired { // a manifest has no source code

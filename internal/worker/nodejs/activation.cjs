@@ -3,6 +3,8 @@
 
 const { marked } = require('elasticcode/lib/arrays.cjs');
 const { Directory, File } = require('elasticcode/lib/files.cjs');
+const { registry } = require('elasticcode/lib/registry.cjs');
+const { Layout, isMarker } = require('elasticcode/lib/stored_names.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
 const { Detached } = require('./detached.cjs');
 const { classOf, warn } = require('./inspection.cjs');
@@ -31,6 +33,18 @@ function checkPlain(value, path, levels = MAX_DEPTH) {
   for (const name of names) if (typeof value[name] === 'object' && value[name] !== null) checkPlain(value[name], `${path}.${name}`, levels - 1);
 }
 
+/**
+ * Applies a layout to a stored state.
+ * @param {import('./runner.cjs').AnyRunner} runner @param {Function} actor @param {InstanceType<typeof Layout>} layout @param {Record<string, unknown>} stored @param {string[]} preset the properties of a new instance
+ */
+function readState(runner, actor, layout, stored, preset) {
+  return layout.read(stored, (name) => preset.includes(name) || require('./class_fields.cjs').fieldsOf(actor).used.has(name), (value, name) => {
+    const encoded = draft(runner, value, name);
+    checkPlain({ [name]: value }, 'this');
+    return hasStoredBlobs(encoded) ? value : decode(encoded.text);
+  });
+}
+
 /** Keeps each array of an idle instance for as long as another view uses its memory. @type {WeakMap<object, object>} */
 const views = new WeakMap();
 
@@ -51,6 +65,9 @@ class Activation {
     /** The properties that the constructor gives a value. @type {string[]} */
     this.preset = [];
     this.preset = this.names().filter((name) => this.instance[name] !== undefined);
+    this.layout = registry.layouts.get(transaction.actor);
+    /** The markers for the next write. It is set once a state has been translated. @type {Map<string, string> | undefined} */
+    this.moved = undefined;
     const encoded = this.encode();
     this.state = encoded.text;
     /** The JSON of the constructor's values. It is empty if they need stored blobs, and only a new instance then has them. */
@@ -108,8 +125,22 @@ class Activation {
     return state;
   }
 
+  /** Returns properties as they are stored. @param {Record<string, unknown>} state */
+  toStored(state) {
+    return this.layout && this.moved ? this.layout.write(state, this.moved) : state;
+  }
+
+  /** Returns the properties of a stored state, after its conversions. @param {Record<string, unknown>} stored @returns {Record<string, unknown>} */
+  fromStored(stored) {
+    if (!this.layout && !Object.values(stored).some(isMarker)) return stored;
+    this.layout ??= new Layout({ name: this.actor.name });
+    const { state, moved } = readState(this.runner, this.actor, this.layout, stored, this.preset);
+    this.moved = moved;
+    return state;
+  }
+
   encode(loaded = false, state = this.values()) {
-    const encoded = draft(this.runner, state, 'state', this.originals, loaded); // first, since it rejects cycles
+    const encoded = draft(this.runner, this.toStored(state), 'state', this.originals, loaded); // first, since it rejects cycles
     checkPlain(state, 'this', loaded ? Infinity : MAX_DEPTH);
     return encoded;
   }
@@ -120,7 +151,7 @@ class Activation {
    */
   begin(call, transaction, context, tag) {
     this.transaction = transaction;
-    transaction.writes = new Writes(call, this.instance, this.maps, context, tag);
+    transaction.writes = new Writes(call, this.instance, this.maps, context, tag, this.layout);
     transaction.activation = this;
   }
 
@@ -137,7 +168,7 @@ class Activation {
 
   /** Reports whether an instance that has been used can load a state. @param {Record<string, unknown>} [stored] */
   canLoad(stored = {}) {
-    return this.defaults !== '' || this.preset.every((name) => Object.hasOwn(stored, name));
+    return this.defaults !== '' || this.preset.every((name) => Object.hasOwn(stored, this.layout?.stored(name) ?? name));
   }
 
   /**
@@ -147,6 +178,7 @@ class Activation {
   load(stored = {}, originals, method = '') {
     const { instance } = this;
     this.originals = originals;
+    stored = this.fromStored(stored);
     this.hasInitial = !this.preset.every((name) => Object.hasOwn(stored, name));
     const state = this.hasInitial ? { ...(this.defaults ? decode(this.defaults) : this.values()), ...stored } : stored;
     const isKnown = this.left && !this.hasBlobs && this.checkIdle(state);
@@ -162,7 +194,7 @@ class Activation {
   checkIdle(state) {
     const values = this.values();
     if (isEqual(values, state)) return true;
-    const text = this.isDue ? this.json(values) : '';
+    const text = this.isDue ? this.json(this.toStored(values)) : '';
     if (!text || text === this.state) return false;
     const [before, now] = [JSON.parse(this.state), JSON.parse(text)];
     for (const name of Object.keys({ ...before, ...now }))
@@ -262,4 +294,4 @@ class Activation {
   }
 }
 
-module.exports = { Activation };
+module.exports = { Activation, readState };

@@ -192,7 +192,10 @@ class Call {
     const texts = failure(error, this.runner.hello.max_traceback);
     if (this.interruption) return this.answer(pipe.INTERRUPTED, '', texts);
     if (error instanceof Exit && error.code === 0) return this.result(undefined, routed);
-    if (error instanceof BadResult) return this.answer(pipe.BAD_RESULT, '', [Buffer.from(error.type), bounded(`${this.name}: ${error.message}`, 4096)]);
+    if (error instanceof BadResult) {
+      const outcome = error.type === 'unreadable_state' ? pipe.STALLED : pipe.BAD_RESULT;
+      return this.answer(outcome, error.misfit && `\n\n{"misfit":"${error.misfit}"}`, [Buffer.from(error.type), bounded(`${this.name}: ${error.message}`, 4096)]);
+    }
     return this.answer(pipe.EXCEPTION, `${delayOf(error)}\n\n${JSON.stringify(details(error))}`, texts); // the second line has the arguments of a Python exception
   }
 

@@ -12,7 +12,7 @@ const OWN_MEMBERS = {
   task: ['name', 'function', 'run', 'input', 'parameters', 'pure'],
   durable: ['name', 'function', 'run', 'input', 'parameters'],
   webhook: ['name', 'function', 'run', 'pure', 'verify', 'secret', 'wait', 'methods'],
-  actor: ['name', 'class', 'methods'],
+  actor: ['name', 'class', 'methods', 'names', 'convert'],
   method: ['kind', 'input', 'parameters', 'pure'],
 };
 
@@ -23,6 +23,7 @@ const TICK = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)$/;
 
 class BadValue extends BadResult {
   type = 'bad_value';
+  misfit = 'arguments';
 }
 
 const badInput = (/** @type {string} */ message) => new BadValue(`bad input: ${message}`);
@@ -59,11 +60,13 @@ class Declared {
    * @param {string} name of the function in the manifest @param {string} socket
    * @param {import('elasticcode/lib/registry.cjs').Declaration} declaration @param {string} [method] of an actor
    */
-  constructor(name, socket, { kind, members }, method) {
+  constructor(name, socket, { kind, members, layout }, method) {
     /** @type {Members} */
     const own = method ? members.methods[method] : members;
     this.name = name;
     this.socket = socket;
+    /** A method's name in its class. */
+    this.method = method ?? '';
     /** The class of a method. */
     this.actor = method ? members.class : undefined;
     /** @type {Function} */
@@ -76,6 +79,8 @@ class Declared {
     this.isPure = own.pure === true;
     this.isDurable = (method ? own.kind : kind) === 'durable';
     this.settings = [...settingsOf(kind, members), ...(method ? settingsOf('method', own) : [])];
+    for (const setting of this.settings)
+      if (layout && ['index', 'unique'].includes(setting.name)) setting.value = setting.value.split(',').map((each) => layout.stored(each)).join();
     this.kind = method ? [own.kind, 'method'].filter(Boolean).join('_') : this.isDurable ? 'durable' : isGenerator(this.code) ? 'generator' : '';
     this.webhook = kind === 'webhook' ? { verify: own.verify, secrets: [own.secret ?? []].flat(), wait: own.wait, methods: own.methods } : undefined;
     const hasFields = !method && !this.parameters;

@@ -23,6 +23,14 @@ function functionName(module, { name, function: former }) {
   return name.slice(module.name.length + 1);
 }
 
+/** Checks an actor's names and conversions, and gives them to its class. @param {import('elasticcode/lib/registry.cjs').Declaration} declaration */
+function addLayout({ members, layout }) {
+  const problem = layout && require('./layout_checks.cjs').layoutProblem(layout, members);
+  if (problem) throw mistake(problem);
+  if (registry.layouts.has(members.class) && registry.layouts.get(members.class) !== layout) throw mistake(`${members.name} shares its class with another actor, so neither can have names or convert; give it a subclass`);
+  registry.layouts.set(members.class, layout);
+}
+
 /** Returns the declared functions and methods of a loaded module, by their names in the manifest. @param {Module} module @param {string} prefix of the processor's sockets */
 function findDeclared(module, prefix) {
   /** @type {Map<string, InstanceType<typeof Declared>>} */
@@ -30,15 +38,17 @@ function findDeclared(module, prefix) {
   const tagged = Object.keys(module.signatures);
   const names = new Set();
   for (const declaration of exportedBy(module)) {
-    const { kind, members } = declaration;
+    const { kind, members, layout } = declaration;
     const name = functionName(module, members);
     const isTaggedClass = kind === 'actor' && tagged.some((each) => each.startsWith(`${name}.`) && module.signatures[each].positional[0] === 'actor_id');
     if (names.has(members.name) || isTaggedClass) throw mistake(`the name ${members.name} is declared twice`);
     names.add(members.name);
     declaration.socket = prefix + members.name;
     if (kind === 'actor') Object.defineProperty(members.class, 'name', { value: members.name }); // for messages about a minified class
+    if (kind === 'actor') addLayout(declaration);
+    const stored = (/** @type {string} */ method) => layout?.stored(method) ?? method;
     const functions = kind === 'actor'
-      ? Object.keys(members.methods).map((method) => new Declared(`${name}.${method}`, `${members.name}.${method}`, declaration, method))
+      ? Object.keys(members.methods).map((method) => new Declared(`${name}.${stored(method)}`, `${members.name}.${stored(method)}`, declaration, method))
       : [new Declared(name, members.name, declaration)];
     for (const each of functions) {
       if (found.has(each.name) || Object.hasOwn(module.signatures, each.name)) throw mistake(`the name ${each.name} is declared twice`);

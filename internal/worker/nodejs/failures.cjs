@@ -65,7 +65,7 @@ function attributes(error) {
 function details(error, causes = MAX_CAUSES) {
   try {
     const text = JSON.stringify(attributes(error));
-    const own = text === '{}' ? {} : { attributes: text };
+    const own = misfits.has(Object(error)) ? { misfit: 'arguments' } : text === '{}' ? {} : { attributes: text };
     const cause = causes && error instanceof Error && error.cause;
     if (!(cause instanceof Error)) return own;
     const [type, ...bases] = matches(cause);
@@ -95,4 +95,14 @@ function failure(error, most) {
   return [Buffer.from(matches(error).join('\n')), bounded(message, MAX_MESSAGE), bounded(stack, most)];
 }
 
-module.exports = { bounded, details, failure };
+/** The errors of badArguments. */
+const misfits = new WeakSet();
+
+/** Returns the error for arguments that do not match a function's parameters. @param {string} message */
+function badArguments(message) {
+  const error = new TypeError(message);
+  misfits.add(error);
+  return error;
+}
+
+module.exports = { badArguments, bounded, details, failure };

@@ -6,12 +6,16 @@ const fs = require('node:fs');
 const elasticcode = require('elasticcode');
 const { BLOB_PATH } = require('elasticcode/lib/tags.cjs');
 const lifecycle = require('elasticcode/lib/lifecycle.cjs');
+const { registry } = require('elasticcode/lib/registry.cjs');
+const { Layout, Unreadable } = require('elasticcode/lib/stored_names.cjs');
+const { decode } = require('elasticcode/lib/values.cjs');
 const pipe = require('./pipe.cjs');
-const { Activation } = require('./activation.cjs');
+const { Activation, readState } = require('./activation.cjs');
 const { failure } = require('./failures.cjs');
 const { Module } = require('./module.cjs');
 const { Runner } = require('./runner.cjs');
 const { install } = require('./side_effects.cjs');
+const { stateSchema } = require('./state_schemas.cjs');
 const { Transaction } = require('./transaction.cjs');
 
 /** @typedef {import('./runner.cjs').Hello & {local: {consent?: boolean, debug?: boolean, load_only?: boolean, manifest?: string, stopped: string}}} Hello */
@@ -23,7 +27,7 @@ const { exit } = process; // the runner replaces it
 function addProbes(runner) {
   runner.module.overrides['?describe'] = (/** @type {string} */ name) => {
     const declared = runner.module.declared.get(name);
-    return declared && { function: declared.describe(), pure: declared.isPure };
+    return declared && { function: { ...declared.describe(), stateSchema: declared.actor && stateSchema(declared.actor) }, pure: declared.isPure };
   };
   // flowcli does not fetch stored blobs for this, so a schema would not see the real arguments.
   runner.module.overrides['?misfit'] = (/** @type {string} */ name, /** @type {string} */ _kind, /** @type {string} */ json) =>
@@ -31,7 +35,20 @@ function addProbes(runner) {
   runner.module.overrides['?defaults'] = (/** @type {string} */ method, /** @type {string} */ actorId) => {
     const scope = new Transaction(runner.module.findMethod(method)[0], actorId);
     const call = /** @type {import('./call.cjs').AnyCall} */ (runner.running());
-    return runner.enter(call, { ...call.origin, scope }, () => new Activation(runner, scope)).state;
+    const { state, layout } = runner.enter(call, { ...call.origin, scope }, () => new Activation(runner, scope));
+    return layout ? JSON.stringify(layout.write(JSON.parse(state), new Map())) : state;
+  };
+  runner.module.overrides['?state_misfit'] = (/** @type {string} */ method, /** @type {string} */ json) => {
+    const [actor] = runner.module.findMethod(method);
+    const [state, plain] = [decode(json), JSON.parse(json)];
+    for (const name of Object.keys(plain)) if (JSON.stringify(plain[name]).includes(BLOB_PATH)) delete state[name];
+    try {
+      readState(runner, actor, registry.layouts.get(actor) ?? new Layout({ name: actor.name }), state, []);
+      return '';
+    } catch (error) {
+      if (error instanceof Unreadable) return error.message;
+      throw error;
+    }
   };
 }
 

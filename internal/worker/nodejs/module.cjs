@@ -3,6 +3,7 @@
 
 const { pathToFileURL } = require('node:url');
 const { registry } = require('elasticcode/lib/registry.cjs');
+const { badArguments } = require('./failures.cjs');
 const { prepare } = require('./loader.cjs');
 const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
 
@@ -59,10 +60,13 @@ class Module {
     if (!registry.isEmpty) this.declared = require('./discovery.cjs').findDeclared(this, prefix);
   }
 
-  /** Returns the parser's manifest with the declarations, which only a worker can see. */
-  describe(manifest = '') {
-    const described = this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
-    return registry.limits.size ? require('./limits.cjs').withLimits(described, Object.keys(this.signatures)) : described;
+  /** Returns the parser's manifest with the declarations, which only a worker can see. With isMerged, the node adds the result to that manifest instead. */
+  describe(manifest = '', isMerged = false) {
+    let described = this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
+    if (registry.limits.size) described = require('./limits.cjs').withLimits(described, Object.keys(this.signatures));
+    const tagged = manifest || isMerged ? Object.keys(this.signatures).filter((name) => this.signatures[name].positional?.[0] === 'actor_id') : [];
+    const methods = [...tagged, ...[...this.declared.values()].filter(({ actor }) => actor).map(({ name }) => name)];
+    return methods.length ? require('./state_schemas.cjs').withStates(this, described, methods) : described;
   }
 
   /**
@@ -106,8 +110,8 @@ class Module {
   findMethod(name) {
     const parts = name.split('.'); // in an app, a name starts with its module
     const [actor, method] = parts.splice(-2);
-    const declared = this.declared.get(name)?.actor;
-    if (declared) return [declared, method];
+    const declared = this.declared.get(name);
+    if (declared?.actor) return [declared.actor, declared.method];
     const exports = parts.length ? (this.modules.get(parts.join('.')) ?? {}) : this.exports;
     const { default: main } = exports;
     const found = [exports[actor], main?.[actor], main].find((candidate) => typeof candidate?.prototype?.[method] === 'function');
@@ -138,7 +142,7 @@ class Module {
     for (const route of ROUTES)
       if (!(route in named) && (signature.named.includes(route) || signature.positional.indexOf(route) >= values.length)) named[route] = routed[route] = {};
     const rest = values.splice(signature.positional.length);
-    if (rest.length && !signature.rest) throw new TypeError(`${name} takes ${signature.positional.length} positional arguments, but got ${values.length + rest.length}`);
+    if (rest.length && !signature.rest) throw badArguments(`${name} takes ${signature.positional.length} positional arguments, but got ${values.length + rest.length}`);
     signature.positional.forEach((parameter, i) => {
       if (i < values.length || !(parameter in named)) return;
       while (values.length < i) values.push(undefined); // use their defaults
@@ -146,7 +150,7 @@ class Module {
       delete named[parameter];
     });
     const unknown = Object.keys(named).filter((n) => !signature.named.includes(n));
-    if (unknown.length && !signature.rest) throw new TypeError(`${name} has no parameter ${unknown.join(', ')}`);
+    if (unknown.length && !signature.rest) throw badArguments(`${name} has no parameter ${unknown.join(', ')}`);
     if (signature.named.length) {
       while (values.length < signature.positional.length) values.push(undefined);
       values.push(named);

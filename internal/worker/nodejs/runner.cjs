@@ -122,7 +122,7 @@ class Runner {
   async load() {
     if (this.hello.root) process.chdir(this.hello.root);
     await this.module.load(this.hello.file, this.hello.app_prefix);
-    if (this.hello.manifest || this.hello.describe) this.hello.manifest = this.module.describe(this.hello.manifest);
+    if (this.hello.manifest || this.hello.describe) this.hello.manifest = this.module.describe(this.hello.manifest, this.hello.describe);
     if (this.hello.relay) this.hello.manifest = await require('./fakes.cjs').installFakes(this.module, this.hello.relay, this.hello.manifest ?? '{}');
     await this.start();
     this.sharesWinston = Boolean(this.hello.together) && usesWinston();

@@ -3,6 +3,7 @@
 // docs/internals/worker-protocol.md specifies their JSON.
 
 const { delay } = require('elasticcode/lib/duration.cjs');
+const { registry } = require('elasticcode/lib/registry.cjs');
 const { checkOptions } = require('elasticcode/lib/request.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { warnLater } = require('./inspection.cjs');
@@ -96,12 +97,13 @@ class Transaction {
   remind(target, when) {
     this.checkChange();
     const method = typeof target === 'function' ? target.name.replace(/^bound /, '') : target;
-    if (when === null) return void this.reminders.set(method, { method, cancel: true });
+    const stored = registry.layouts.get(this.actor)?.stored(method) ?? method;
+    if (when === null) return void this.reminders.set(stored, { method: stored, cancel: true });
     if (typeof this.actor.prototype[method] !== 'function' || method.startsWith('_')) throw new TypeError(`${this.actor.name} has no public method ${method}`);
     const { every, after = every } = checkOptions(when ?? {}, ['after', 'every']);
     if (after === undefined) throw new TypeError('remind() needs { after }, { every }, or null to cancel the reminder');
     if (every !== undefined && !delay(every)) throw new RangeError('the option "every" must be at least a millisecond');
-    this.reminders.set(method, { method, after: delay(after), every: delay(every ?? 0) });
+    this.reminders.set(stored, { method: stored, after: delay(after), every: delay(every ?? 0) });
   }
 
   /** @param {unknown} value */

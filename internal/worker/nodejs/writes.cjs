@@ -2,6 +2,7 @@
 // The map writes and notifications of one run of a method.
 
 const { StoredMap, names, owners } = require('elasticcode/lib/stored_map.cjs');
+const { Unreadable } = require('elasticcode/lib/stored_names.cjs');
 const { BadResult, decode, encode } = require('elasticcode/lib/values.cjs');
 const { warn } = require('./inspection.cjs');
 const { OpenMap, checkTotals } = require('./maps.cjs');
@@ -12,6 +13,7 @@ const pipe = require('./pipe.cjs');
 /** The stored data does not fit the class. */
 class BadValue extends BadResult {
   type = 'bad_value';
+  misfit = 'state';
 }
 
 /** Returns the names of a new instance's maps, and hides their properties from its state. @param {any} instance @param {import('elasticcode/lib/worker.cjs').MapOwner} owner */
@@ -42,29 +44,39 @@ class Writes {
   /** The map of each read in flight. @type {string[]} */
   pending = [];
 
-  /** @param {import('./call.cjs').AnyCall} call @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag */
-  constructor(call, instance, declared, { kind, state = {}, maps = [] }, tag) {
+  /** @param {import('./call.cjs').AnyCall} call @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag @param {import('elasticcode/lib/registry.cjs').Layout} [layout] */
+  constructor(call, instance, declared, { kind, state = {}, maps = [] }, tag, layout) {
+    this.layout = layout;
     this.call = call;
     this.instance = instance;
     this.declared = declared;
     this.stored = maps;
     this.tag = tag;
     this.durable = kind !== 'method' && kind !== 'readonly_method';
-    const name = declared.find((each) => Object.hasOwn(state, each));
+    const name = declared.find((each) => Object.hasOwn(state, this.storedName(each)));
     if (name) throw new BadValue(`this.${name} is declared as a StoredMap, but is stored as an ordinary property; copy it to a map with a new name (the state is kept)`);
     this.checkNotMaps();
   }
 
+  /** @param {string} name */
+  storedName(name) {
+    return this.layout?.stored(name) ?? name;
+  }
+
   checkNotMaps() {
-    for (const { name, entries } of this.stored)
-      if (entries && !this.declared.includes(name) && Object.hasOwn(this.instance, name))
+    for (const { name, entries } of this.stored) {
+      if (!entries || this.declared.some((each) => this.storedName(each) === name)) continue;
+      if (this.declared.includes(name))
+        throw new Unreadable(`this.${name} has the stored name ${this.storedName(name)}, but the map ${name} has entries too; declare both maps, and move the entries in a method`);
+      if (Object.getOwnPropertyNames(this.instance).some((each) => this.storedName(each) === name))
         throw new BadValue(`this.${name} is stored as a StoredMap, but is now an ordinary property; copy it to a property with a new name (the map is kept)`);
+    }
   }
 
   /** @param {string} name */
   open(name) {
     if (this.durable) throw new BadResult(`a @durable method cannot use the StoredMap ${name}; use it in a method that is not durable`);
-    return (this.maps[name] ??= new OpenMap(name, (query) => this.read(name, encode({ tag: this.tag, ...query }, 'a key', Infinity))));
+    return (this.maps[name] ??= new OpenMap(name, (query) => this.read(name, encode({ tag: this.tag, ...query, map: this.storedName(name) }, 'a key', Infinity))));
   }
 
   /** Sends a read after the earlier ones, and returns its page. @param {string} name @param {string} query */
@@ -133,8 +145,8 @@ class Writes {
   /** Returns the members of the changes frame. @param {boolean} hasState */
   members(hasState) {
     const members = this.notifications.length ? [`"notifications":[${this.notifications}]`] : [];
-    const listed = hasState && !this.durable ? this.declared.filter((name) => this.written[name] || !this.stored.some((each) => each.name === name)) : [];
-    if (listed.length) members.push(`"maps":{${listed.map((name) => `${JSON.stringify(name)}:[${this.written[name] ?? ''}]`)}}`);
+    const listed = hasState && !this.durable ? this.declared.filter((name) => this.written[name] || !this.stored.some((each) => each.name === this.storedName(name))) : [];
+    if (listed.length) members.push(`"maps":{${listed.map((name) => `${JSON.stringify(this.storedName(name))}:[${this.written[name] ?? ''}]`)}}`);
     return members;
   }
 }

@@ -19,26 +19,28 @@ type actor struct {
 	function   *function
 	atDeletion raw // the state when the method called DeleteState
 	state      state
+	moved      movedFields
 	changes    changes
 	err        error // the first mistake, which fails the method even if it returns nil
 }
 
 func loadActor(blobs blobStore, functions app, f *function, c *callContext) (*actor, error) {
-	a, err := newActor(functions, f, c)
+	a, err := newActor(blobs, functions, f, c)
 	if err == nil {
-		a.state, err = loadState(blobs, f.state, c.State, c.Kind != kindMethod || f.lifecycle != nil)
+		a.state, err = loadState(blobs, f.state, a.state.stored, c.Kind != kindMethod || f.lifecycle != nil || a.moved != nil)
 	}
-	return a, err
+	return a, asMisfit(misfitState, err)
 }
 
-// newActor returns an actor without its state.
-func newActor(functions app, f *function, c *callContext) (*actor, error) {
+// newActor returns an actor whose stored state is converted, but not decoded.
+func newActor(blobs blobStore, functions app, f *function, c *callContext) (*actor, error) {
 	for _, m := range c.Maps {
 		if m.Entries > 0 && hasField(f.state, m.Name) {
 			return nil, rejectf(ErrBadValue, "%s is a stored map, but %v declares it as a field; give the field a new name", m.Name, f.state)
 		}
 	}
-	return &actor{id: c.ActorID, subject: c.Subject, class: classOf(f.name), app: functions, function: f}, nil
+	stored, moved, err := f.layout().read(blobs, c.State)
+	return &actor{id: c.ActorID, subject: c.Subject, class: classOf(f.name), app: functions, function: f, state: state{stored: stored}, moved: moved}, err
 }
 
 func hasField(t reflect.Type, name string) bool {
@@ -82,6 +84,13 @@ func (a *actor) notify(running *attempt, v any) {
 
 // commit completes the changes of a method that has succeeded.
 func (a *actor) commit(blobs blobStore) (err error) {
+	if err = a.collectChanges(blobs); err == nil {
+		a.changes.State, err = a.moved.mark(a.changes.State)
+	}
+	return err
+}
+
+func (a *actor) collectChanges(blobs blobStore) (err error) {
 	c := &a.changes
 	if c.DeleteState {
 		a.checkDeletion(blobs)

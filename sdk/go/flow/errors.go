@@ -131,6 +131,25 @@ func stallf(t ErrorType, format string, args ...any) error {
 	return &runnerError{outcome: wire.Stalled, errorType: t, message: fmt.Sprintf(format, args...)}
 }
 
+// The values of flow.v1.Failure.misfit.
+const misfitState, misfitArguments = "state", "arguments"
+
+// A misfitError tells the node what the code could not read, so that the call can wait for other code.
+type misfitError struct {
+	error
+	what string
+}
+
+func (e misfitError) Unwrap() error { return e.error }
+
+// asMisfit marks an error of this package. It returns any other unchanged, such as that of a download.
+func asMisfit(what string, err error) error {
+	if err == nil || !errors.As(err, new(*runnerError)) {
+		return err
+	}
+	return misfitError{err, what}
+}
+
 // panicError converts the value of recover in a function that has not returned.
 func panicError(recovered any) error {
 	if recovered == nil {
@@ -230,7 +249,9 @@ func responseOf(result []byte, err error) wire.Response {
 		r.Outcome = own.outcome
 	}
 	r.Result = delayOf(err, r.Outcome)
-	if f.Attributes != "" || f.Cause != nil {
+	if misfit := new(misfitError); errors.As(err, misfit) {
+		r.Result = fmt.Appendf(r.Result, "\n\n%s", mustMarshal(object{"misfit": misfit.what}))
+	} else if f.Attributes != "" || f.Cause != nil {
 		r.Result = fmt.Appendf(r.Result, "\n\n%s", mustMarshal(object{"attributes": f.Attributes, "cause": f.Cause}))
 	}
 	return r

@@ -90,6 +90,7 @@ type function struct {
 	writes         atomic.Uint64  // the calls that have changed a state
 	reuses         atomic.Uint64  // the calls that have found a cached instance
 	limits         []object       // the declarations that its entry in the manifest carries
+	conversions    []conversion   // of its class
 	lifecycle      *lifecycle     // nil unless HandleActor has registered the state
 	instances      *instanceCache // nil without a lifecycle
 	// run takes an *attempt, a *Tx or a *Durable. The state, the input and the result are pointers.
@@ -136,13 +137,13 @@ func (f *function) input(blobs blobStore, arguments [][]byte) (any, error) {
 	}
 	// A workflow can add named arguments to the struct that an earlier step has returned.
 	if merges := len(f.fields) > 0 && len(values) == 2 && string(named) != "{}"; len(values) != 1 && !merges {
-		return nil, rejectf(ErrBadValue, "%s takes one input, but got %d arguments", f.name, len(values))
+		return nil, asMisfit(misfitArguments, rejectf(ErrBadValue, "%s takes one input, but got %d arguments", f.name, len(values)))
 	}
 	for _, value := range values {
 		if err := decode(blobs, "the input", value, in); err != nil && f.isEmptyTick(value) {
 			return emptyInput(f.in), nil
 		} else if err != nil {
-			return nil, err
+			return nil, asMisfit(misfitArguments, err)
 		}
 	}
 	return in, nil

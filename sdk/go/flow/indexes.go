@@ -113,6 +113,9 @@ func (l Lookup) filter() (object, error) {
 // FindActors yields the IDs and committed states of the actors that a lookup selects, in the order of
 // the field's value. class is the name of their methods without the last part, such as "shop.Account".
 // An error ends the iteration. It is [ErrInvalid] if the field has no index.
+//
+// [Convert] applies only in a program that serves the class. In any other, declare S as a map, because
+// an actor has its former fields until its next write.
 func FindActors[S any](ctx context.Context, c *Client, class string, l Lookup) iter.Seq2[Entry[string, S], error] {
 	const firstPage, maxPage = 100, 1000
 	return func(yield func(Entry[string, S], error) bool) {
@@ -126,7 +129,7 @@ func FindActors[S any](ctx context.Context, c *Client, class string, l Lookup) i
 			err = c.post(ctx, "Actors/Find", object{"class": class, "where": where, "state": true, "reverse": l.Reverse, "pageToken": token, "rows": min(cmp.Or(left, rows), maxPage)}, &page)
 			for _, found := range page.Actors {
 				e := Entry[string, S]{Key: found.ActorID}
-				if err = decode(c.blobs(ctx, ""), "the state of actor "+e.Key, []byte(found.State), &e.Value); err != nil {
+				if err = layoutOf(reflect.TypeFor[S](), class).decode(c.blobs(ctx, ""), "the state of actor "+e.Key, []byte(found.State), &e.Value); err != nil {
 					break
 				}
 				if !yield(e, nil) || left == 1 {

@@ -20,7 +20,7 @@ const (
 )
 
 // workerOptions names the options of handlers that are not settings of their sockets.
-var workerOptions = []string{"readonly", "pure", "uses", "around", "context_deadline", "ignore_unknown_fields", "node_concurrency"}
+var workerOptions = []string{"readonly", "pure", "uses", "convert_field", "around", "context_deadline", "ignore_unknown_fields", "node_concurrency"}
 
 // An app has a program's functions, by name.
 type app map[string]*function
@@ -86,8 +86,13 @@ func (f *function) check() error {
 // manifest returns the JSON form of flow.v1.Manifest.
 func (a app) manifest() []byte {
 	var functions, sockets []object
+	hasSchema := map[string]bool{} // by class
 	for _, name := range slices.Sorted(maps.Keys(a)) {
-		functions = append(functions, a.describe(a[name]))
+		described := a.describe(a[name])
+		if a[name].state != nil && !hasSchema[classOf(name)] {
+			described["stateSchema"], hasSchema[classOf(name)] = a.stateSchema(a[name]), true
+		}
+		functions = append(functions, described)
 		sockets = append(sockets, object{"name": name, "socket": object{"function": name}})
 	}
 	return mustMarshal(object{"functions": functions, "sockets": sockets, "warnings": a.warnings()})

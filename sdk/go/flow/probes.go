@@ -25,7 +25,11 @@ func (a app) probe(call wire.Call) ([]byte, error) {
 	var misfit error
 	switch call.Function {
 	case "?describe":
-		return marshal(object{"function": a.describe(f), "pure": f.has("pure")})
+		described := a.describe(f)
+		if f.state != nil {
+			described["stateSchema"] = a.stateSchema(f)
+		}
+		return marshal(object{"function": described, "pure": f.has("pure")})
 	case "?defaults": // only the names matter, because ?state_misfit checks the types
 		members := object{}
 		for _, field := range schema.Fields(f.state) {
@@ -41,7 +45,7 @@ func (a app) probe(call wire.Call) ([]byte, error) {
 	case "?misfit":
 		_, misfit = f.input(emptyBlobs{}, wire.Elements(last))
 	case "?state_misfit":
-		misfit = decode(emptyBlobs{}, "the state", last, reflect.New(f.state).Interface())
+		misfit = f.layout().decode(emptyBlobs{}, "the state", last, reflect.New(f.state).Interface())
 	case "?map_misfit":
 		declared, ok := a.declaredMap(classOf(f.name), arguments[1])
 		if !ok {

@@ -28,7 +28,7 @@ func (tx *Tx) load(f *function) (err error) {
 	}
 	if i != nil {
 		tx.instance = i
-		tx.actor, err = newActor(a.runner.app, f, &a.context)
+		tx.actor, err = newActor(a, a.runner.app, f, &a.context)
 	} else if tx.actor, err = loadActor(a, a.runner.app, f, &a.context); err == nil {
 		tx.instance, err = activate(a, f, tx.actor.state)
 		tx.reportLoad(max(milliseconds(time.Since(started)), slowLoad+1))
@@ -36,7 +36,7 @@ func (tx *Tx) load(f *function) (err error) {
 	if err != nil {
 		return err
 	}
-	if tx.actor.state = (state{value: tx.instance.value, stored: a.context.State, loaded: tx.instance.loaded}); isReader {
+	if tx.actor.state = (state{value: tx.instance.value, stored: tx.actor.state.stored, loaded: tx.instance.loaded}); isReader {
 		tx.actor.state.loaded = tx.instance.current
 	}
 	return nil

@@ -43,5 +43,5 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware = schema.Fields(f.in), middlewareOf(f)
 	}
-	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits))
+	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits), attachConversions(functions))
 }

@@ -30,15 +30,16 @@ type StoredMap[K comparable, V any] string
 // Uses declares the types of one of an actor's maps, so that "flowcli check" can test the stored entries.
 // It applies to [HandleMethod], and one method of the class is enough.
 func Uses[K comparable, V any](m StoredMap[K, V]) Option {
-	return Option{"Uses", "uses", declaredMap{string(m), func(entry [2]raw) error {
+	return Option{"Uses", "uses", declaredMap{string(m), reflect.TypeFor[K](), reflect.TypeFor[V](), func(entry [2]raw) error {
 		_, err := decodeKey[K](entry[0])
 		return cmp.Or(err, decode(inlineBlobs{}, m.place(entry[0]), entry[1], new(V)))
 	}}, onMethod}
 }
 
 type declaredMap struct {
-	name   string
-	misfit func(entry [2]raw) error
+	name       string
+	key, value reflect.Type
+	misfit     func(entry [2]raw) error
 }
 
 // place names an entry in errors, so that the user can delete one that does not decode.
@@ -180,7 +181,7 @@ func (m StoredMap[K, V]) open(tx *Tx, key K) (*openMap, mapKey, error) {
 	if open == nil {
 		var members map[string]raw
 		if bytes.Contains(state.stored, []byte(m)) && unmarshal(state.stored, &members) == nil && members[string(m)] != nil || hasField(reflect.TypeOf(state.value), string(m)) {
-			return nil, mapKey{}, rejectf(ErrBadValue, "%s is a member of the actor's state, so it cannot be a stored map; give the map a new name", string(m))
+			return nil, mapKey{}, asMisfit(misfitState, rejectf(ErrBadValue, "%s is a member of the actor's state, so it cannot be a stored map; give the map a new name", string(m)))
 		}
 		if open = (&openMap{declared: reflect.TypeOf(m), entries: map[string]*mapEntry{}}); tx.maps == nil {
 			tx.maps = map[string]*openMap{}

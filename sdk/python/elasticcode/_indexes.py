@@ -6,6 +6,8 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
+from ._durable._stored_names import stored_name
+
 MAX_INDEXES = 8  # as in messages/indexes.go
 
 
@@ -15,8 +17,8 @@ def settings_of(cls: type, index: str | Iterable[str], unique: str | Iterable[st
     attributes = dict.fromkeys(name for listed in names.values() for name in listed)
     if len(attributes) > MAX_INDEXES:
         raise TypeError(f"{cls.__name__} has too many indexes: {len(attributes)} (limit {MAX_INDEXES})")
-    defaults = {name: value for name in attributes if (value := _default(cls, name)) is not None}
-    settings = {setting: ",".join(listed) for setting, listed in names.items()}
+    defaults = {stored_name(cls, name): value for name in attributes if (value := _default(cls, name)) is not None}
+    settings = {setting: ",".join(stored_name(cls, name) for name in listed) for setting, listed in names.items()}
     return {**settings, "index_defaults": json.dumps(defaults)} if defaults else settings
 
 

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ._durable import _scope
+from ._renames import as_attributes
 from ._transport import _client, _encoding
 from ._values._tags import is_a
 from .actors import Actor
@@ -25,8 +26,9 @@ def find_actors(
 
     It selects one `value`, or the values from `start` up to but not including `stop`. `reverse` yields the greatest
     first. A state is the committed JSON, without declared types. It can lack other attributes that have their default.
+    If `cls` is a class, its `names` and `convert` apply.
     """
-    name = Actor(cls, "")._name
+    actors: Actor[Any] = Actor(cls, "")
     if (running := _scope.current.get()) is not None and running.durable:
         raise Refused("a @durable function cannot search for actors; call find_actors() in a step")
     if limit is not None and (type(limit) is not int or limit < 0):
@@ -35,15 +37,16 @@ def find_actors(
         raise Refused("start and stop cannot be a Decimal, because decimals sort as text; index an integer attribute instead, such as the amount in cents")
     bounds = {**({} if value is ... else {"equals": value}), **{side: bound for side, bound in (("start", start), ("stop", stop)) if bound is not None}}
     where = {side: _encoding.encode(bound, "the value", edition=3) for side, bound in bounds.items()}
-    return _pages(_client.current(), {"class": name, "where": {"attribute": attribute, **where}, "state": True, "reverse": bool(reverse)}, limit)
+    request = {"class": actors._name, "where": {"attribute": actors._stored(attribute), **where}, "state": True, "reverse": bool(reverse)}
+    return ((id, {attribute: indexed, **as_attributes(actors._class, state)}) for id, indexed, state in _pages(_client.current(), request, limit))
 
 
-def _pages(network: _client.Network, request: dict[str, Any], limit: int | None) -> Iterator[tuple[str, dict[str, Any]]]:
+def _pages(network: _client.Network, request: dict[str, Any], limit: int | None) -> Iterator[tuple[str, Any, dict[str, Any]]]:
     rows = 100  # a small first page is often enough
     while limit != 0:
         page = network.ask("Actors/Find", {**request, "rows": min(limit or rows, _MAX_PAGE)})
         for found in page.get("actors", ()):
-            yield found.get("actorId", ""), {request["where"]["attribute"]: json.loads(found["indexValue"]), **_encoding.decode(found["state"], network)}
+            yield found.get("actorId", ""), json.loads(found["indexValue"]), _encoding.decode(found["state"], network)
         if not page.get("nextPageToken"):
             return
         request["pageToken"], rows, limit = page["nextPageToken"], _MAX_PAGE, limit and limit - len(page.get("actors", ()))

@@ -35,7 +35,7 @@ def scoped_token(target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (
         raise Refused("expire must be greater than 0")
     request = {"methods": names, "watch": watch, "subject": subject, "lifetime": lifetime}
     if isinstance(target, Actor):
-        return str(_client.current().ask(_METHOD, {**request, "class": target._name, "actorId": str(target._id)})["token"])
+        return str(_client.current().ask(_METHOD, {**request, "methods": [*map(target._stored, names)], "class": target._name, "actorId": str(target._id)})["token"])
     if isinstance(target, Result):
         return str(target._ask(_METHOD, {**request, "call": target.id})["token"])
     raise Refused(f'scoped_token() needs an actor or a call, such as Actor(Room, "lobby") or Result(call_id), not {target!r}')

@@ -9,7 +9,7 @@ from ._settings_table import ACTOR
 from .errors import Refused
 
 if TYPE_CHECKING:
-    from collections.abc import Coroutine, Sequence
+    from collections.abc import Coroutine, Mapping, Sequence
 
     from typing_extensions import Concatenate, ParamSpec, Unpack
 
@@ -28,8 +28,16 @@ _BUILT_IN = (type(dict.pop), type(vars(dict)["fromkeys"]))  # the types of the m
 @overload
 def actor(cls: type[A], /) -> type[A]: ...
 @overload
-def actor(*, name: str | None = None, index: Sequence[str] = (), unique: Sequence[str] = (), **settings: Unpack[ActorSettings]) -> Callable[[type[A]], type[A]]: ...
-def actor(cls: Any = None, /, *, name: str | None = None, index: Sequence[str] = (), unique: Sequence[str] = (), **settings: Any) -> Any:
+def actor(
+    *,
+    name: str | None = None,
+    names: Mapping[str, str] | None = None,
+    convert: Mapping[str, tuple[str, Callable[[Any], Any]]] | None = None,
+    index: Sequence[str] = (),
+    unique: Sequence[str] = (),
+    **settings: Unpack[ActorSettings],
+) -> Callable[[type[A]], type[A]]: ...
+def actor(cls: Any = None, /, *, name: str | None = None, names: Any = None, convert: Any = None, index: Sequence[str] = (), unique: Sequence[str] = (), **settings: Any) -> Any:
     """A decorator that makes a class an actor. Each public method becomes a socket, and the public attributes are the
     state.
 
@@ -44,18 +52,27 @@ def actor(cls: Any = None, /, *, name: str | None = None, index: Sequence[str] =
 
     `index` and `unique` list the attributes by which `find_actors` can search. A method that takes another actor's
     value of a `unique` attribute fails with the error type `not_unique`.
+
+    `names={"owner": "user"}` gives a renamed attribute, map or method its stored name.
+    `convert={"cents": ("dollars", to_cents)}` computes an attribute from an old one during loading. The function must be
+    pure, and receives the type that its parameter declares. Subclasses inherit both.
     """
-    _settings.check("actor", settings, ACTOR, ("name", "index", "unique"))
+    _settings.check("actor", settings, ACTOR, ("name", "names", "convert", "index", "unique"))
 
     def mark(cls: Any) -> Any:
         if not isinstance(cls, type):
             raise TypeError(f"@actor can only be applied to a class, not {cls!r}")
         cls.__actor_name__ = name or cls.__name__  # type: ignore[attr-defined]
         cls.__actor_settings__ = settings  # type: ignore[attr-defined]
+        if names is not None or convert is not None or hasattr(cls, "__actor_names__"):
+            from ._renames import declare  # few classes need it
+
+            declare(cls, methods_of(cls), names or {}, convert or {})
+            cls.__actor_settings__ = {**settings, "names": True}  # type: ignore[attr-defined]  # an older node refuses this setting
         if index or unique:
             from ._indexes import settings_of  # few classes need it
 
-            cls.__actor_settings__ = {**settings, **settings_of(cls, index or (), unique or ())}  # type: ignore[attr-defined]
+            cls.__actor_settings__ = {**cls.__actor_settings__, **settings_of(cls, index or (), unique or ())}  # type: ignore[attr-defined]
         return cls
 
     return mark if cls is None else mark(cls)
@@ -115,7 +132,10 @@ class Actor(Generic[A]):
             )
         from .socket import MethodSocket  # slow to import
 
-        return MethodSocket(f"{self._name}.{method}", self._id, self._class and getattr(self._class, method))
+        return MethodSocket(f"{self._name}.{self._stored(method)}", self._id, self._class and getattr(self._class, method))
+
+    def _stored(self, name: str) -> str:
+        return str(getattr(self._class, "__actor_names__", {}).get(name, name))
 
     @overload
     def __getitem__(self, method: Callable[Concatenate[A, P], Coroutine[Any, Any, R]]) -> Socket[P, R]: ...

@@ -133,7 +133,9 @@ class Socket(Sockets, Generic[P, R]):
         elif function.__module__ == "__main__":
             raise Refused(f"{function.__qualname__} is defined in the main program; move it to a module in a repository so that nodes can run it")
         else:
-            self.name = f"{function.__module__}.{function.__qualname__}"
+            owner, dot, name = function.__qualname__.rpartition(".")
+            names = getattr(getattr(sys.modules.get(function.__module__), owner, None), "__actor_names__", {}) if dot else {}
+            self.name = f"{function.__module__}.{owner}{dot}{names.get(name, name)}"
         self._options: dict[str, Any] = {}
         self._policy: dict[str, Any] = {}  # under the names that a step uses
         if not isinstance(function, str):

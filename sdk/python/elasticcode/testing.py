@@ -28,6 +28,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Callable
 
+from ._renames import as_attributes
 from ._results._events import name_of, outgoing
 from ._testing import _answers, _attempts, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
 from ._testing._event_loop import shared_loop
@@ -73,7 +74,7 @@ class Local(_client.Here):
         """Returns an actor's committed state, or `None` if it has none."""
         self._scheduler.catch_up(retries=True)
         state: dict[str, Any] | None = _encoding.decode(self._scheduler.states.get((actor._name, str(actor._id)), "null"))
-        return state
+        return state and as_attributes(actor._class, state)
 
     def tags(self, call: Result[Any]) -> dict[str, str]:
         """Returns a call's stored tags, including its run tags and those that it has set."""

@@ -206,7 +206,7 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 		return nil, refusal
 	}
 	id := keyed.ID{Scope: class.Scope, Name: c.ActorId}
-	if key := keyed.Load(ctx.Tx, id); key.Permits > 0 {
+	if key := keyed.Load(ctx.Tx, id); key.Permits > 0 && (c.AddUpTo > 0 || !awaitsNewState(ctx.Tx, key.Holders)) {
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the state cannot be changed while call %s is using the actor", call.At(ctx.Tx, call.Place{Seq: key.Holders[0]}).ID()).
 			WithHint("wait for the call to end, or pause the actor with `flowcli update mailbox`")
 	}
@@ -218,12 +218,14 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 	}
 	if !c.Replace {
 		deleteActor(ctx, id, 0)
+		watchEdit(ctx, c.Processor)
 		return &messages.Reply{}, nil
 	}
 	if attribute := TakenAttribute(ctx.Tx, id, c.State); attribute != "" {
 		return nil, messages.Errorf(messages.Conflict, op, subject, "%s", notUnique(attribute))
 	}
 	replaceState(ctx, id, c.State)
+	watchEdit(ctx, c.Processor)
 	return &messages.Reply{}, nil
 }
 

@@ -168,6 +168,10 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	}
 	keepLog(ctx, rec, c.Log)
 	keepArtifacts(ctx, rec, c.Artifacts)
+	if c.Outcome != messages.Outcome_EXCEPTION && StallsOnMisfit(ctx, k, rec, c) { // an exception stalls after its retries
+		stallOnMisfit(ctx, k, rec, c)
+		return
+	}
 	if took, known := ran(c); known {
 		rec.Started = max(rec.Started, ctx.Now-took.Microseconds()) // the call may have been queued at its slot
 	}

@@ -72,6 +72,7 @@ func ImportActors(ctx *apply.Context, c *messages.ImportActors) (*messages.Reply
 			return nil, refusal
 		}
 	}
+	watchEdit(ctx, c.Processor)
 	reply := new(messages.ImportResults)
 	for _, a := range c.Actors {
 		reply.Results = append(reply.Results, importActor(ctx, keyed.ID{Scope: class.Scope, Name: a.ActorId}, a, c.ReplaceUntil))
@@ -166,7 +167,8 @@ func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replace
 // isInUse reports whether a method has read an actor's state, and may still commit. A plain method that
 // waits for a retry keeps its permit, but its next attempt reads the state again.
 func isInUse(view kv.View, id keyed.ID) bool {
-	return slices.ContainsFunc(keyed.Load(view, id).Holders, func(seq uint64) bool {
+	holders := keyed.Load(view, id).Holders
+	return !awaitsNewState(view, holders) && slices.ContainsFunc(holders, func(seq uint64) bool {
 		rec := call.At(view, call.Place{Seq: seq})
 		return rec.State != messages.CallState_QUEUED || rec.Resumes()
 	})

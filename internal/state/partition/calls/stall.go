@@ -77,6 +77,7 @@ func SetStalled(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 		}
 	case rec.Stalled != "" && reason == "":
 		journal.RemoveStalled(ctx.Tx, k.Number, rec.Seq)
+		rec.Misfit, rec.MisfitTag = "", ""
 	}
 	rec.Stalled, rec.TriedVersion = reason, ""
 }
@@ -99,11 +100,14 @@ func RetryStalled(ctx *apply.Context, rec *call.Record, note string) bool {
 	return true
 }
 
-// ResumeOnNewCode gives a stalled call one more attempt, if that would run other code than its last.
+// ResumeOnNewCode gives a stalled call one more attempt, if that would run other code than its last,
+// or get another state than the one that it could not read.
 func ResumeOnNewCode(ctx *apply.Context, seq uint64) {
 	rec := Load(ctx, seq)
 	if k := ctx.MustSocket(rec.Socket); adoptNewCode(ctx, k, rec) {
 		resume(ctx, k, rec, "the code has changed")
+	} else if HasNewState(ctx.Tx, rec) {
+		resume(ctx, k, rec, StateChanged)
 	}
 }
 

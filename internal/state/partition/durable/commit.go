@@ -30,6 +30,9 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 		return
 	}
 	call.AppendLog(ctx.Tx, rec, c.Log)
+	if stallOnMisfit(ctx, k, rec, h, c) {
+		return
+	}
 	if calls.IsSnooze(ctx, c) {
 		stall(ctx, k, rec, h, "Snooze cannot be used in a durable function; use sleep, or snooze in a step")
 		return

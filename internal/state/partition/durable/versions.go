@@ -78,6 +78,8 @@ func ResumeStalled(ctx *apply.Context, t timer.Timer, budget int) int {
 		k := ctx.MustSocket(rec.Socket)
 		if k.Config.Processor == id && calls.IsStalled(rec) {
 			calls.ResumeOnNewCode(ctx, seq)
+		} else if k.Config.Processor == id && rec.Misfit != "" {
+			resumeMisfit(ctx, k, rec)
 		}
 		if rec.TriedVersion == "" || k.Config.Processor != id {
 			continue

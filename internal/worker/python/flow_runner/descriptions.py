@@ -27,10 +27,17 @@ def describe(manifest: dict[str, list], entry: dict[str, Any], function: Callabl
 
 
 def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
-    """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest."""
+    """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest.
+
+    In all editions, the first method of a class gets the schema of its state.
+    """
     if actor is not None:
         from .bundled._durable._inspection import class_warnings  # slow to import
+        from .state_schemas import state_schema
 
+        previous = manifest["functions"][-1]["name"] if manifest["functions"] else ""
+        if previous.rpartition(".")[0] != entry["name"].rpartition(".")[0]:
+            entry["state_schema"] = state_schema(actor)
         manifest["warnings"] += [warning for warning in class_warnings(actor) if warning not in manifest["warnings"]]
     if _edition.own() < 2:
         return

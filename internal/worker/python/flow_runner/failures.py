@@ -61,7 +61,7 @@ def details(error: BaseException) -> bytes:
     text = ""
     for brief in (False, True):
         try:
-            text = json.dumps(related(error, MAX_DEPTH, brief, attributes=attributes(error)))
+            text = json.dumps(related(error, MAX_DEPTH, brief, attributes=attributes(error), misfit=vars(error).get("_flow_misfit")))
         except Exception:  # an exception's own code may raise anything
             continue
         if len(text) <= MAX_DETAILS:

@@ -59,6 +59,7 @@ class Function:
         """Adds the signature to an argument error, which has no frame below the caller's."""
         if error.__traceback__ is not None and error.__traceback__.tb_next is None:
             error.args = ("%s; the signature is %s" % (error, self.signature),)
+            vars(error)["_flow_misfit"] = "arguments"
 
     def explain_dict(self, error: AttributeError) -> None:
         """Adds a hint about conversion when a function used a dict as its annotated model."""

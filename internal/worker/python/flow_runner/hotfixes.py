@@ -7,6 +7,8 @@ import inspect
 import linecache
 import sys
 
+from .bundled._durable._stored_names import method_name
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import CodeType, ModuleType
@@ -22,20 +24,22 @@ def compiled(name: str, text: str, tree: ast.Module | None = None) -> CodeType:
     return compile(text if tree is None else tree, file, "exec")
 
 
-def parsed(name: str, text: str, function: str) -> tuple[ast.Module, Any]:
+def parsed(name: str, text: str, function: str, stored: str = "") -> tuple[ast.Module, Any]:
     """Returns an override's syntax tree, and the definition of the function in it."""
     tree = ast.parse(text, "<code of %s>" % name)
     for node in tree.body:
-        if isinstance(node, FUNCTION) and node.name == function:
+        if isinstance(node, FUNCTION) and node.name in (function, stored):
             return tree, node
     raise NameError('"<code of %s>" must define the function %s' % (name, function))
 
 
 def replace_method(cls: type, method: str, name: str, text: str) -> None:
     """Replaces a method in an actor's class. Its code runs in the module of the class that defines the method."""
+    stored, method = method, method_name(cls, method)
     owner = next(base for base in cls.__mro__ if method in vars(base))
     namespace = vars(sys.modules[owner.__module__])
-    tree, definition = parsed(name, text, method)
+    tree, definition = parsed(name, text, method, stored)
+    definition.name = method
     # super() reads the variable __class__ from an enclosing scope.
     factory: Any = ast.parse("def __override__(__class__): return %s" % method).body[0]
     factory.body.insert(0, definition)
@@ -101,7 +105,7 @@ def apply(pending: dict[str, str], modules: Iterable[ModuleType]) -> None:
                 actor = value.__actor_name__ if "." in value.__actor_name__ else "%s.%s" % (value.__module__, value.__actor_name__)
                 for name in list(pending):
                     owner, _, method = name.rpartition(".")
-                    if owner == actor and hasattr(value, method):
+                    if owner == actor and hasattr(value, method_name(value, method)):
                         replace_method(value, method, name, pending.pop(name))
 
 

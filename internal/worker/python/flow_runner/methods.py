@@ -17,9 +17,10 @@ POSITIONAL_ONLY, POSITIONAL_OR_KEYWORD = 0, 1  # as in flow.v1.ArgumentKind
 
 
 def public_methods(cls: type) -> dict[str, Callable]:
-    """Returns a class's public methods, without properties, static methods and class methods."""
+    """Returns a class's public methods by their stored names, without properties, static methods and class methods."""
     members = {name: (base, value) for base in reversed(cls.__mro__) for name, value in vars(base).items()}
-    return {name: value for name, (base, value) in members.items() if name[0] != "_" and inspect.isfunction(value) and not is_library(base)}
+    names = getattr(cls, "__actor_names__", {})
+    return {names.get(name, name): value for name, (base, value) in members.items() if name[0] != "_" and inspect.isfunction(value) and not is_library(base)}
 
 
 def is_library(base: type) -> bool:
@@ -48,7 +49,7 @@ def check_async(name: str, function: Callable) -> None:
 def settings_of(cls: type, method: Callable) -> dict[str, Any]:
     """Returns the settings of a method's socket. The method's own override those of its class."""
     own = {name: value for name, value in getattr(method, "__task__", {}).items() if name != "name" and value is not None}
-    return {**vars(cls).get("__actor_settings__", {}), **own}
+    return {**{name: value for name, value in vars(cls).get("__actor_settings__", {}).items() if name != "names"}, **own}
 
 
 def with_actor_id(name: str, parameters: list[dict[str, Any]]) -> list[dict[str, Any]]:

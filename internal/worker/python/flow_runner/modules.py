@@ -94,9 +94,11 @@ class Module:
         except KeyError:
             pass
         if in_context and "." in name:
+            from .bundled._durable._stored_names import method_name
+
             actor, _, method = name.partition(".")
             cls = self.actor(actor)
-            found = self.functions[name] = self.hooked(Function(name, getattr(cls, method), cls))
+            found = self.functions[name] = self.hooked(Function(name, getattr(cls, method_name(cls, method)), cls))
             return found
         function = getattr(self.module, name, None)
         if not in_context and getattr(function, "__durable__", None) is True:

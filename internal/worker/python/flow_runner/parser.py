@@ -25,6 +25,7 @@ MUTABLE_TYPES = ("list", "dict", "set", "bytearray", "defaultdict", "deque", "Co
 HOOKS = ("on_start", "around_call")
 INDEXES = ("index", "unique")
 PLAIN_BASES = ("object", "ABC", "Generic", "Protocol", "BaseModel")  # they have no methods that get sockets
+JSON_TYPES = {"bool": "boolean", "int": "integer", "float": "number", "str": "string", "list": "array", "dict": "object"}
 BLOB_TYPES = ("Blob", "File", "Directory")
 
 # The arguments of @webhook that are not settings of the socket, each with its field, its type and an example.
@@ -329,11 +330,35 @@ class Declarations:
         name, members = self.actor_name(node, keywords), self.members(node)
         functions = {member.name: member for member in members if isinstance(member, FUNCTION)}
         self.check_state(node, members, functions.get("__init__"))
-        inherited = [keyword for keyword in keywords if keyword.arg != "name"]
+        inherited = [keyword for keyword in keywords if keyword.arg not in ("name", "names", "convert")]
         placeholder = [{"name": name + ".*", "kind": "method", "parameters": []}] if self.has_foreign_base(node) else []
         entries = [self.method(name, member, inherited) for member in functions.values() if is_public_method(member)]
         defaults = self.index_defaults(members, self.settings(inherited), bool(placeholder))
-        return [dict(entry, settings=entry["settings"] + defaults) for entry in entries] + placeholder
+        names, sources = self.renames(node, "names"), self.renames(node, "convert")
+        for entry in entries:
+            method = entry["name"].rpartition(".")[2]
+            entry.update(name="%s.%s" % (name, names.get(method, method)), settings=[with_stored_names(each, names) for each in entry["settings"] + defaults])
+        if entries:
+            entries[0]["state_schema"] = state_schema(members, names, sources, bool(placeholder))
+        return entries + placeholder
+
+    def renames(self, node: ast.ClassDef, setting: str, seen: tuple = ()) -> dict:
+        """Returns the old name in each entry of an actor's keyword names or convert, including those of its bases."""
+        found: dict = {}
+        for base in [self.defined.get(dotted(base)) for base in node.bases]:
+            if isinstance(base, ast.ClassDef) and base not in (*seen, node):
+                found = found or self.renames(base, setting, (*seen, node))
+        for given in [keyword.value for keyword in self.decorators(node).get("actor", []) if keyword.arg == setting]:
+            try:
+                entries = {ast.literal_eval(new): ast.literal_eval(old if setting == "names" else old.elts[0]) for new, old in zip(given.keys, given.values)}
+                if all(name.isidentifier() for entry in entries.items() for name in entry):
+                    found.update(entries)
+                    continue
+            except (AttributeError, IndexError, TypeError, ValueError):
+                pass
+            example = '{"owner": "user"}' if setting == "names" else '{"cents": ("dollars", to_cents)}'
+            raise mistake(given, "the setting %s of @actor must be a dict with literal names, such as %s" % (setting, example))
+        return found
 
     def index_defaults(self, members: list, settings: list, has_foreign_base: bool) -> list:
         """Returns the setting with the defaults of a class's indexed attributes, if it has any."""
@@ -416,6 +441,51 @@ class AppDeclarations(Declarations):
 
     def is_base(self, node):
         return True  # its subclass can be in another module
+
+    def renames(self, node: ast.ClassDef, setting: str, seen: tuple = ()) -> dict:
+        return {}
+
+
+def with_stored_names(setting: dict, names: dict) -> dict:
+    """Translates the attributes in a setting of indexes."""
+    if not names or setting.get("unread"):
+        return setting
+    if setting["name"] == "index_defaults":
+        return dict(setting, value=json.dumps({names.get(name, name): value for name, value in json.loads(setting["value"]).items()}))
+    return dict(setting, value=",".join(names.get(name, name) for name in setting["value"].split(","))) if setting["name"] in INDEXES else setting
+
+
+def state_schema(members: list, names: dict, sources: dict, is_open: bool) -> str:
+    """Returns the part of a state's schema that needs no import. state_schemas.py has the whole."""
+    fields: dict = {}
+    maps: dict = {}
+    for member in members:
+        hint = ast.dump(member.annotation) if isinstance(member, ast.AnnAssign) else ""
+        for name, value in assignments([member]).items():
+            if "StoredMap" in hint:
+                maps[name] = {"key": {}, "value": {}}
+            elif hint or not name.isupper():
+                fields[name] = literal_schema(value)
+    for method in [member for member in members if isinstance(member, FUNCTION) and member.args.args]:
+        values = assignments(method.body)
+        for target in ast.walk(method):
+            if isinstance(target, ast.Attribute) and isinstance(target.ctx, ast.Store) and dotted(target.value) == method.args.args[0].arg and target.attr not in maps:
+                fields.setdefault(target.attr, {"x-assigned": True})
+                if method.name == "__init__":
+                    fields[target.attr] = {**literal_schema(values.get(dotted(target))), "x-constructor": True}
+    schema = {"type": "object", "x-names": names, "x-convert": [{"to": names.get(new, new), "from": old} for new, old in sources.items()], "x-open": is_open}
+    for keyword, found in (("properties", fields), ("x-maps", maps)):
+        schema[keyword] = {names.get(name, name): {**each, "x-name": name} if name in names else each for name, each in found.items() if name[:1] not in "_"}
+    return json.dumps({keyword: value for keyword, value in schema.items() if value}, separators=(",", ":"))
+
+
+def literal_schema(node) -> dict:
+    """Returns the default and the type of a field whose value is a literal."""
+    try:
+        value = json.loads(json.dumps(ast.literal_eval(node), allow_nan=False))
+    except (TypeError, ValueError):
+        return {}
+    return {"default": None} if value is None else {"type": JSON_TYPES[type(value).__name__], "x-inferred": True, "default": value}
 
 
 def is_limit_class(node: ast.AST) -> bool:

@@ -11,6 +11,7 @@ import json
 from . import apps, hooks, methods
 from .attempts import arguments
 from .bundled._durable._scope import current
+from .bundled._durable._stored_names import Translation, stored_name
 from .bundled._durable._transaction import Activation, Rejected, Transaction
 from .bundled._durable._writes import check_not_attributes, declared_maps
 from .bundled._values._codec import revive
@@ -20,6 +21,7 @@ from .bundled._values._tags import PREFIX, STORED
 from .bundled._values._types import Misfit, Reading
 from .bundled._values._unknown_fields import UnknownFields
 from .functions import Function
+from .state_schemas import state_schema
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -60,7 +62,7 @@ class Probes:
             parameters = [dict(parameter, has_default=True) for parameter in parameters]
         if found.actor is not None:
             parameters = methods.with_actor_id(name, parameters)
-        return {"function": {"kind": kind, "parameters": parameters}, "pure": getattr(found.declared, "__pure__", None) is True}
+        return {"function": {"kind": kind, "parameters": parameters, "state_schema": found.actor and state_schema(found.actor)}, "pure": getattr(found.declared, "__pure__", None) is True}
 
     def misfit(self, name: str, kind: str, text: str) -> str:
         """Returns why arguments do not have their declared types, or "". It does not read stored blobs."""
@@ -78,24 +80,26 @@ class Probes:
         """Runs the constructor of a method's class, and returns the state of a new actor."""
         transaction = Transaction(self.code.find(method, in_context=True).actor, actor_id)
         current.set(transaction)
-        return Activation(transaction, self.results.encode, self.results.store).state.decode()
+        state = json.loads(Activation(transaction, self.results.encode, self.results.store).state)
+        return json.dumps({stored_name(transaction.actor, name): value for name, value in state.items()})
 
     def state_misfit(self, method: str, text: str) -> str:
-        """Returns why a state does not have its declared types, or "". It does not read stored blobs."""
-        if self.results.edition < 2:
-            return ""
-        state = without_stored_blobs(text)
+        """Returns why a state cannot be loaded, or "". It does not read stored blobs."""
+        state = without_stored_blobs(text, "Blob" if self.results.edition >= 2 else "")
         try:
             actor = self.code.find(method, in_context=True).actor
             check_not_attributes(declared_maps(actor), state)
-            state_of(actor).read(state, False)
+            declared = state_of(actor) if self.results.edition >= 2 else None
+            state = Translation(actor, self.results.encode, declared).read(state)
+            if declared is not None:
+                declared.read(state, False)
         except Rejected as error:
             return str(error)
         return ""
 
     def map_misfit(self, method: str, name: str, entries: str) -> str | None:
         """Returns why a map's entries do not have their declared types, or "". Returns None if the class lacks the map."""
-        declared = declared_maps(self.code.find(method, in_context=True).actor).get(name)
+        declared = next((each for each in declared_maps(self.code.find(method, in_context=True).actor).values() if each.name == name), None)
         if declared is None:
             return None
         for key, value in references(json.loads(entries)):
@@ -108,12 +112,14 @@ class Probes:
 
     def unknown_fields(self, method: str, text: str) -> list[str]:
         """Returns the fields in a state that its types do not declare. The state must fit those types."""
-        declared, state = state_of(self.code.find(method, in_context=True).actor), without_stored_blobs(text)
+        actor = self.code.find(method, in_context=True).actor
+        declared = state_of(actor)
+        state = Translation(actor, self.results.encode, declared).read(without_stored_blobs(text, "Blob"))
         return UnknownFields(declared.attributes, state, declared.read(state, False)).names()
 
 
-def without_stored_blobs(state: str) -> dict[str, Any]:
-    return {name: references(value) for name, value in json.loads(state).items() if STORED not in json.dumps(value)}
+def without_stored_blobs(state: str, form: str) -> dict[str, Any]:
+    return {name: revive(value, Source(), form) for name, value in json.loads(state).items() if STORED not in json.dumps(value)}
 
 
 def references(value: Any) -> Any:

@@ -41,8 +41,16 @@ func isCustom(t reflect.Type) bool {
 
 // Fields returns the members of a struct, including those of its embedded structs. It returns nil for
 // other types, and for a struct with its own JSON form.
-func Fields(t reflect.Type) (fields []Field) {
+func Fields(t reflect.Type) []Field {
 	if t = Indirect(t); t.Kind() != reflect.Struct || isCustom(t) {
+		return nil
+	}
+	return StructFields(t)
+}
+
+// StructFields is like Fields, but ignores a struct's own JSON form.
+func StructFields(t reflect.Type) (fields []Field) {
+	if t.Kind() != reflect.Struct {
 		return nil
 	}
 	structs := []reflect.Type{t} // the shallowest come first, and their names win
@@ -222,11 +230,27 @@ func Annotation(t reflect.Type) string {
 }
 
 // Of returns a type's JSON Schema.
-func Of(t reflect.Type) map[string]any { return schemaOf(t, nil) }
+func Of(t reflect.Type) map[string]any { return schemaOf(t, nil, false) }
 
-func schemaOf(declared reflect.Type, outer []reflect.Type) map[string]any {
+// OfStored is like Of, but also recognizes decimals.
+func OfStored(t reflect.Type) map[string]any { return schemaOf(t, nil, true) }
+
+// isDecimal reports whether a type is named Decimal, and is encoded as a string.
+func isDecimal(t reflect.Type) (is bool) {
+	if t.Name() != "Decimal" {
+		return false
+	}
+	defer func() { _ = recover() }() // its encoding may not accept the zero value
+	text, err := json.Marshal(reflect.New(t).Interface())
+	return err == nil && text[0] == '"'
+}
+
+func schemaOf(declared reflect.Type, outer []reflect.Type, decimals bool) map[string]any {
 	t := Indirect(declared)
-	name := jsonType(t)
+	name, decimal := jsonType(t), decimals && isDecimal(t)
+	if decimal {
+		name = "string"
+	}
 	if name == "" || len(outer) == maxDepth || slices.Contains(outer, t) {
 		return map[string]any{}
 	}
@@ -234,14 +258,16 @@ func schemaOf(declared reflect.Type, outer []reflect.Type) map[string]any {
 	switch outer = append(outer, t); {
 	case t == reflect.TypeFor[time.Time]():
 		s["format"] = "date-time"
+	case decimal:
+		s["format"] = "decimal"
 	case name == "array":
-		s["items"] = schemaOf(t.Elem(), outer)
+		s["items"] = schemaOf(t.Elem(), outer, decimals)
 	case name == "object" && t.Kind() == reflect.Map:
-		s["additionalProperties"] = schemaOf(t.Elem(), outer)
+		s["additionalProperties"] = schemaOf(t.Elem(), outer, decimals)
 	case name == "object":
 		properties := map[string]any{}
 		for _, f := range Fields(t) {
-			properties[f.Name] = schemaOf(f.Type, outer)
+			properties[f.Name] = schemaOf(f.Type, outer, decimals)
 		}
 		s["properties"] = properties
 	}

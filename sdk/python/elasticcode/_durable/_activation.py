@@ -18,6 +18,7 @@ from ._inspection import Inspector
 from ._parts import CONTAINERS, Parts, count_references, snapshot
 from ._reuse import Reuse
 from ._slots import Slots, slots_of
+from ._stored_names import Translation, is_marker
 from ._warnings import warn
 from ._writes import Writes, declared_maps
 
@@ -87,6 +88,16 @@ class Activation:
         self._originals: Originals | None = None
         self._has_initial = False  # the stored state lacks an attribute that the constructor has set
         self._has_run = self._has_objects = False  # the latter means that the last method left more than scalars
+        self._translation: Translation | None = None
+        if hasattr(transaction.actor, "__actor_names__"):
+            self._translate()
+
+    def _translate(self) -> None:
+        self._translation = Translation(type(self.instance), self._encode_declared, self._declared, self._durable)
+        self._encode = self._encode_declared = self._translation.encode
+
+    def _renamed(self, stored: dict[str, Any]) -> dict[str, Any]:
+        return stored if self._translation is None else self._translation.renamed(stored)
 
     def _watch(self) -> Detached:
         self._detached = self._detached or Detached()
@@ -116,7 +127,7 @@ class Activation:
 
     def can_load(self, stored: dict[str, Any] | None) -> bool:
         """Reports whether this instance can load a state. Otherwise only a new one has the constructor's values."""
-        return self._defaults is not None or stored is not None and self._names <= stored.keys()
+        return self._defaults is not None or stored is not None and self._names <= self._renamed(stored).keys()
 
     def begin(self, transaction: Run, state: dict[str, Any] | None, maps: Sequence[dict[str, Any]], read: Read | None) -> None:
         """Lets a method use stored maps and notify. It precedes load(). The arguments are those of Writes."""
@@ -135,6 +146,11 @@ class Activation:
         """
         if self._inspector.is_due and not self._has_blobs:
             self._check_idle()
+        if not known and stored and self._translation is None and any(map(is_marker, stored.values())):
+            self._translate()
+        if self._translation is not None:
+            as_stored, known = written, known and self._has_run
+            stored, written = stored and self._translation.read(stored, self._names, written), lambda: self._renamed(as_stored() or {})
         self._has_initial = not (self._names - self._slots.unstored if self._slots.names else self._names) <= (stored or {}).keys()
         defaults = self._defaults
         if stored is None or self._has_initial:
@@ -187,7 +203,7 @@ class Activation:
     def _check_idle(self) -> None:
         """Warns if a thread or a task has changed the state since the last method."""
         try:
-            names = _differing(self.state, Draft(self._encode, self._public(), "state").data)
+            names = self._differing(Draft(self._encode, self._public(), "state").data)
         except Exception:  # that code may still be running, or may have set any value
             return
         for name in names:
@@ -228,7 +244,7 @@ class Activation:
         if self._detached is not None:
             self._detached.check(self.instance, public, draft.data != self.state)
         if not unchanged and len(draft.data) > SHALLOW_BYTES:
-            check_depth(draft.data, lambda: draft.load() if self._declared is None else self._declared.read(draft.load(), self._durable))
+            check_depth(draft.data, lambda: draft.load() if self._declared is None else self._declared.read(self._renamed(draft.load()), self._durable))
         if self._inspector.is_due:
             self._inspector.check(public, lambda name: self._read_back(name, public[name]))
         self.state = draft.data
@@ -240,13 +256,20 @@ class Activation:
 
     def _filled_caches(self, data: bytes) -> bool:
         """Reports whether a reader has changed only slots and class-level dicts, which programs use as caches."""
-        cls, names = type(self.instance), _differing(self.state, data)
+        cls, names = type(self.instance), self._differing(data)
         caches = [] if self._is_strict else [name for name in self._class_defaults.names if isinstance(getattr(cls, name, None), dict)]
         if not {*caches, *self._slots.names}.issuperset(names):
             return False
         for name in names:
             warn_about_reader(cls, name)
         return bool(names)
+
+    def _differing(self, data: bytes) -> list[str]:
+        """Returns the attributes in which the JSON of a state differs from the loaded one."""
+        if data == self.state:
+            return []
+        old, new = self._renamed(json.loads(self.state)), self._renamed(json.loads(data))
+        return [name for name in {**old, **new} if snapshot(old.get(name, ...)) != snapshot(new.get(name, ...))]
 
     def _read_back(self, name: str, value: Any) -> Any:
         from .._values._types import DRY, preview  # slow to import
@@ -289,11 +312,3 @@ def _map_handles(transaction: Run) -> MapHandles:
 
 def _is_blank(value: Any) -> bool:
     return (type(value) in SCALARS or type(value) in CONTAINERS) and not value
-
-
-def _differing(before: bytes, after: bytes) -> list[str]:
-    """Returns the attributes in which the JSON of two states differs."""
-    if before == after:
-        return []
-    old, new = json.loads(before), json.loads(after)
-    return [name for name in {**old, **new} if snapshot(old.get(name, ...)) != snapshot(new.get(name, ...))]

@@ -27,6 +27,7 @@ from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, 
 from ._key_aliases import KeyAliases
 from ._map_handles import map_property
 from ._parts import Parts
+from ._stored_names import stored_name
 from ._warnings import warn
 
 if typing.TYPE_CHECKING:
@@ -48,7 +49,7 @@ class _Unreadable(Rejected):
 class Declared(NamedTuple):
     """The annotation of a map."""
 
-    name: str
+    name: str  # as it is stored
     place: str  # CLASS.NAME
     key: Type
     value: Type
@@ -65,7 +66,7 @@ def declare(cls: type) -> dict[str, Declared]:
         place = f"{cls.__name__}.{name}"
         if name.startswith("_"):
             raise Rejected(f"{place} cannot be a StoredMap, because private attributes are not stored; remove the underscore")
-        found[name] = Declared(name, place, *([scope.compile(each) for each in typing.get_args(resolved)] or [ANY, ANY]))
+        found[name] = Declared(stored_name(cls, name), place, *([scope.compile(each) for each in typing.get_args(resolved)] or [ANY, ANY]))
         setattr(cls, name, map_property(origin(), name, place))
     return found
 

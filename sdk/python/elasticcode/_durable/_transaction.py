@@ -9,6 +9,7 @@ from .. import _worker
 from .._values._rejection import Rejected as Rejected
 from .._values._writer import reusable_encoder
 from ._activation import Activation as Activation
+from ._stored_names import stored_name
 from ._writes import Writes
 
 TYPE_CHECKING = False
@@ -113,7 +114,7 @@ class Transaction:
 
     def remind(self, method: str, **fields: Any) -> None:
         self.check_change()
-        self.reminders[method] = {"method": method, **fields}
+        self.reminders[method] = {"method": stored_name(self.actor, method), **fields}
 
     def notify(self, value: Any) -> None:
         self._writes().notify(value)

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 import sys
 
-from .._values._rejection import Rejected
+from .._values._rejection import Rejected, Unreadable
+from ._stored_names import names_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -29,10 +30,10 @@ def declared_maps(cls: type) -> dict[str, Declared]:
 
 
 def check_not_attributes(declared: dict[str, Declared], state: dict[str, Any]) -> None:
-    for name in declared.keys() & state.keys():
-        raise Rejected(
-            f"{declared[name].place} is declared as a StoredMap, but is stored as an ordinary attribute; copy it to a map with a new name (the state is kept)", "bad_value"
-        )
+    for each in declared.values():
+        if each.name in state:
+            message = f"{each.place} is declared as a StoredMap, but is stored as an ordinary attribute; copy it to a map with a new name (the state is kept)"
+            raise Rejected(message, "bad_value", "state")
 
 
 class Writes:
@@ -53,9 +54,17 @@ class Writes:
     def check_not_maps(self, instance: object) -> None:
         """Rejects an ordinary attribute that has the name of a stored map."""
         for each in self._stored:
-            if each.get("entries") and (name := each["name"]) not in self._declared and name in vars(instance):
+            name = each["name"]
+            if not each.get("entries") or any(declared.name == name for declared in self._declared.values()):
+                continue
+            if renamed := self._declared.get(name):
+                raise Unreadable(f"{renamed.place} has the stored name {renamed.name}, but the map {name} has entries too; declare both maps, and move the entries in a method")
+            names = names_of(type(instance))
+            if any(names.get(attribute, attribute) == name for attribute in vars(instance)):
                 place = f"{type(instance).__name__}.{name}"
-                raise Rejected(f"{place} is stored as a StoredMap, but is now an ordinary attribute; copy it to an attribute with a new name (the map is kept)", "bad_value")
+                raise Rejected(
+                    f"{place} is stored as a StoredMap, but is now an ordinary attribute; copy it to an attribute with a new name (the map is kept)", "bad_value", "state"
+                )
 
     def open(self, name: str) -> OpenMap:
         if name not in self._open:
@@ -102,9 +111,9 @@ class Writes:
         members = [f'"notifications":[{b",".join(self.notifications).decode()}]'] if self.notifications else []
         if self._declared and has_state and self._read is not None:
             known = {each["name"] for each in self._stored}
-            names = [name for name in self._declared if name in self._written or name not in known]
+            names = [name for name, each in self._declared.items() if name in self._written or each.name not in known]
             if names:
-                members.append('"maps":{' + ",".join(_member(name, self._written.get(name, ())) for name in names) + "}")
+                members.append('"maps":{' + ",".join(_member(self._declared[name].name, self._written.get(name, ())) for name in names) + "}")
         return members
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Callable
 
+from .._durable._stored_names import method_name
 from .._durable._transaction import actor_name, find_actor
 from ..errors import NotFound
 from ._sockets import Method, by_socket
@@ -47,6 +48,7 @@ def _in_module(module: ModuleType, name: str) -> Callable[..., Any] | None:
     if not actor:
         return getattr(module, name, None)
     cls = find_actor(module, actor)
+    method = method_name(cls, method)
     return Method(cls, method) if cls is not None and hasattr(cls, method) else None
 
 

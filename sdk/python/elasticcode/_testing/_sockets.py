@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from types import ModuleType
 from typing import Any, Callable, NoReturn, Union
 
+from .._durable._stored_names import stored_name
 from .._durable._transaction import actor_name
 from .._settings import canonical
 from .._values._introspection import signature_of
@@ -67,7 +68,7 @@ def by_socket(given: Functions | Iterable[Functions]) -> dict[str, Callable[...,
         actors = [cls for cls in vars(given).values() if isinstance(cls, type) and actor_name(cls) and cls.__module__ == given.__name__]
         return {**{_task_name(f) or f"{given.__name__}.{name}": f for name, f in own.items() if not name.startswith("_")}, **by_socket(actors)}
     if isinstance(given, type) and actor_name(given):
-        return {f"{full_name(given)}.{name}": Method(given, name) for name in methods_of(given)}
+        return {f"{full_name(given)}.{stored_name(given, name)}": Method(given, name) for name in methods_of(given)}
     if isinstance(given, (list, tuple)):
         found: dict[str, Callable[..., Any]] = {}
         for each in sorted(given, key=lambda each: isinstance(each, Mapping)):  # stand-ins last

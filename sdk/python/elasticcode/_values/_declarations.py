@@ -129,7 +129,7 @@ class Declaration:
             made = self._read_shifted(positional, named, reading) if self._is_wrapped else self._read(self.positional, positional, reading)
             return made, {name: _read_argument(self.named.get(name, self.other_named).type, name, value, reading) for name, value in named.items()} if named else named
         except Misfit as misfit:
-            raise Rejected(misfit.explain("argument ", REMEDY), "bad_value") from None
+            raise Rejected(misfit.explain("argument ", REMEDY), "bad_value", "arguments") from None
         except RecursionError:
             raise Rejected("an argument is nested too deeply", "bad_value") from None
 
@@ -346,7 +346,7 @@ class State:
                 made[name] = self.attributes.get(name, ANY).read(value, reading)
             except Misfit as misfit:
                 message = misfit.explain(f"stored state {self.name}.{name}", "deploy an annotation that accepts the stored value")
-                raise Rejected(message + " (the state is kept)", "bad_value") from None
+                raise Rejected(message + " (the state is kept)", "bad_value", "state") from None
         return made
 
     @functools.cached_property

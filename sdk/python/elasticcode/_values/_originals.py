@@ -136,7 +136,8 @@ def read_state(cls: type, state: dict[str, Any], source: Source, edition: int) -
     attributes then load. In edition 1, only the stored blobs of an attribute that is declared Blob or File do.
     """
     originals = Originals(state, source)
-    declared = {} if edition >= 2 else {name: hint for base in reversed(cls.__mro__) for name, hint in annotations_of(base).items()}
+    names = getattr(cls, "__actor_names__", {})
+    declared = {} if edition >= 2 else {names.get(name, name): hint for base in reversed(cls.__mro__) for name, hint in annotations_of(base).items()}
     for name, value in state.items():
         state[name] = revive(value, source, "Blob" if edition >= 2 else "lazy" if form_of(declared.get(name)) in ("Blob", "File") else "")
     return originals

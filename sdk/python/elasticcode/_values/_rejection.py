@@ -8,11 +8,18 @@ if TYPE_CHECKING:
 
 
 class Rejected(Exception):
-    """An attempt cannot start or commit. `type` is the type of its failure."""
+    """An attempt cannot start or commit. `type` and `misfit` are those of its failure."""
 
-    def __init__(self, message: str, type: str = "bad_result") -> None:
+    def __init__(self, message: str, type: str = "bad_result", misfit: str = "") -> None:
         super().__init__(message)
-        self.type = type
+        self.type, self.misfit = type, misfit
+
+
+class Unreadable(Rejected):
+    """Loading an actor's state would lose a value, so the call stalls."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, "unreadable_state", "state")
 
 
 def written(value: Any, write: Callable[[Any], Any] | None) -> Any:

@@ -49,6 +49,12 @@ def schema_text(declared: Type) -> str:
     return text if len(text) <= _MAX_DETAILED else "{}"
 
 
+def stored_schemas(types: Sequence[Type]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
+    """Returns the schemas of an actor's attributes, and their definitions."""
+    schemas = _Schemas(detailed=True, stored=True)
+    return [schemas.of(each) for each in types], schemas.definitions
+
+
 def _schema(declaration: Declaration, schemas: _Schemas) -> dict[str, Any]:
     others = (declaration.other_positional, declaration.other_named)
     made = {
@@ -61,7 +67,8 @@ def _schema(declaration: Declaration, schemas: _Schemas) -> dict[str, Any]:
 
 
 class _Schemas:
-    def __init__(self, detailed: bool) -> None:
+    def __init__(self, detailed: bool, stored: bool = False) -> None:
+        self._stored = stored  # input schemas have no format for decimals, which would change the digests of manifests
         self._detailed = detailed  # with descriptions and bounds
         self.definitions: dict[str, Any] = {}
         self._names: dict[Type, str] = {}
@@ -77,6 +84,8 @@ class _Schemas:
         if isinstance(declared, Parsed):
             if in_model and declared.name == "timedelta":
                 return {"type": "string", "format": "duration"}
+            if self._stored and any(base.__name__ == "Decimal" for base in declared.classes[0].__mro__):
+                return {"type": "string", "format": "decimal"}
             return {"type": declared.json_type, **({"format": declared.format} if declared.format else {})}
         if isinstance(declared, Choice):
             return _choices(declared)
@@ -104,7 +113,7 @@ class _Schemas:
         if not self._detailed:
             return schema
         texts = [item for item in metadata if type(item) is str] + [text for _, text in settings(metadata, ("documentation", "description"))]
-        return {**_bounded(schema, metadata), **({"description": str(texts[-1])} if texts else {})}
+        return {**_bounded(schema, metadata), **({"description": str(texts[-1])} if texts and not self._stored else {})}
 
     @staticmethod
     def _tuple(items: list[Any], required: int) -> dict[str, Any]:

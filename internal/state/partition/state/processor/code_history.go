@@ -147,3 +147,13 @@ func formerOf(view kv.View, id string) *messages.FormerCodes {
 func ReplacedSince(view kv.View, id string, since int64) []*messages.Code {
 	return codesOf(slices.DeleteFunc(formerOf(view, id).Codes, func(c *messages.FormerCode) bool { return c.Replaced <= since })...)
 }
+
+// CommitAt returns the commit that was serving at a time, or the oldest one that is still known.
+func (p *Processor) CommitAt(view kv.View, at int64) string {
+	for _, c := range formerOf(view, p.ID).Codes {
+		if c.Replaced > at {
+			return c.Code.GetCommit()
+		}
+	}
+	return p.Config.GetCommit()
+}

@@ -1,0 +1,49 @@
+'use strict';
+// Describes the stored fields of actors. docs/internals/worker-protocol.md specifies the schema.
+
+const { registry } = require('elasticcode/lib/registry.cjs');
+const { fieldsOf } = require('./class_fields.cjs');
+
+/** @param {import('./class_fields.cjs').Field} field */
+function fieldSchema({ origin, default: value, isMap }) {
+  if (isMap) return { key: {}, value: {} };
+  const type = value === undefined || value === null ? undefined : Array.isArray(value) ? 'array' : typeof value;
+  return { type, 'x-inferred': type && true, default: value, 'x-constructor': origin === 'constructor' || undefined, 'x-assigned': origin === 'method' || undefined };
+}
+
+/** Returns the JSON Schema of a class's state. @param {Function} actor */
+function stateSchema(actor) {
+  const [{ fields, isOpen }, layout] = [fieldsOf(actor), registry.layouts.get(actor)];
+  const members = (/** @type {boolean} */ maps) => Object.fromEntries([...fields].filter(([, field]) => Boolean(field.isMap) === maps)
+    .map(([name, field]) => [layout?.stored(name) ?? name, { ...fieldSchema(field), 'x-name': layout?.names.has(name) ? name : undefined }]));
+  return JSON.stringify({
+    type: 'object',
+    properties: members(false),
+    'x-maps': members(true),
+    'x-names': layout?.names.size ? Object.fromEntries(layout.names) : undefined,
+    'x-convert': layout?.conversions.length ? layout.conversions : undefined,
+    'x-open': isOpen || undefined,
+  });
+}
+
+/**
+ * Gives the first method of each class the schema of its state.
+ * @param {InstanceType<typeof import('./module.cjs').Module>} module @param {string} manifest @param {string[]} methods a single module's manifest can lack some
+ */
+function withStates(module, manifest, methods) {
+  /** @type {{functions?: {name: string, stateSchema?: string}[]}} */
+  const { functions = [], ...others } = JSON.parse(manifest || '{}');
+  const classes = new Set();
+  for (const name of methods) {
+    if (classes.size === classes.add(name.slice(0, name.lastIndexOf('.'))).size) continue;
+    try {
+      const schema = stateSchema(module.findMethod(name)[0]);
+      (functions.find((each) => each.name === name) ?? functions[functions.push({ name }) - 1]).stateSchema = schema;
+    } catch {
+      // A function can have a parameter named actor_id without being a method.
+    }
+  }
+  return JSON.stringify({ ...others, functions });
+}
+
+module.exports = { stateSchema, withStates };

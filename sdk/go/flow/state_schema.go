@@ -1,0 +1,34 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
+)
+
+// stateSchema returns the JSON Schema of the stored fields and maps of a method's class.
+func (a app) stateSchema(f *function) string {
+	properties, storedMaps := object{}, object{}
+	fields := schema.Fields(f.state)
+	for _, field := range fields {
+		s := schema.OfStored(field.Type)
+		_ = catchPanic(func() error { // a type's own encoding may not accept its zero value
+			s["default"] = zeroField(f.state, field.Name)
+			return nil
+		})
+		properties[field.Name] = s
+	}
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		for _, o := range a[name].options {
+			if m, ok := o.value.(declaredMap); ok && classOf(name) == classOf(f.name) {
+				storedMaps[m.name] = object{"key": schema.OfStored(m.key), "value": schema.OfStored(m.value)}
+			}
+		}
+	}
+	s := object{"type": "object", "properties": properties, "x-maps": storedMaps, "x-open": schema.Annotation(f.state) != "dict"}
+	if len(f.conversions) > 0 {
+		s["x-convert"] = f.conversions
+	}
+	return string(mustMarshal(s))
+}

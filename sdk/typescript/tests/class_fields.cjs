@@ -1,0 +1,62 @@
+'use strict';
+// Tests how a worker reads the fields of an actor's class, and checks its names and conversions against them.
+
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { StoredMap } = require('../elasticcode');
+const { declaredLayout } = require('../elasticcode/lib/stored_names.cjs');
+const { fieldsOf } = require('../../../internal/worker/nodejs/class_fields.cjs');
+const { layoutProblem } = require('../../../internal/worker/nodejs/layout_checks.cjs');
+
+const define = (target, name, value) => (target[name] = value);
+
+class Base {
+  static shared = 1;
+  declared;
+  #hidden = 2;
+  _cache = 3;
+  a = -1.5
+  b = 'x'
+  sum = 1 + this.#hidden;
+}
+
+class Cart extends Base {
+  list = [];
+  map = new StoredMap();
+  bound = () => 1;
+  constructor(options = {}) {
+    super(); // this.comment = 1
+    if (options) this.text = `${{ a: '}' }.a}}`;
+    this.minified = !0, define(this, 'compiled', 3);
+  }
+  add() { return /[}"]/.test('}') && this.count++ / 2 / this.read; }
+  put() { this.add(); }
+  last = null;
+}
+
+test('fields are found without an instance', () => {
+  const { fields, used, isOpen } = fieldsOf(Cart);
+  const constructed = [...fields].filter(([, { origin }]) => origin === 'constructor').map(([name, field]) => [name, field.isMap ? 'map' : field.default]);
+  assert.deepEqual(Object.fromEntries(constructed), { a: -1.5, b: 'x', sum: undefined, list: [], map: 'map', text: undefined, minified: true, compiled: 3, last: null });
+  assert.deepEqual([fields.get('declared').origin, fields.get('count').origin, used.has('read'), used.has('add'), isOpen], ['declaration', 'method', true, false, false]);
+  assert.ok(fieldsOf(class { constructor() { Object.assign(this, {}); } }).isOpen);
+});
+
+test('invalid names and conversions are refused', () => {
+  const problem = (settings) => {
+    const members = { name: 'shop.Cart', class: Cart, methods: { add: {}, put: {} }, ...settings };
+    return layoutProblem(declaredLayout(members), members);
+  };
+  for (const [settings, message] of [
+    [{ names: { a: 'b', b: 'a', add: 'a' } }, /^$/],
+    [{ names: { old: 'a' } }, /does not declare/],
+    [{ names: { a: 'b' } }, /same stored name b/],
+    [{ names: { add: 'put' } }, /same stored name put/],
+    [{ convert: { a: ['a', Number] } }, /still has a/],
+    [{ convert: { a: ['x', Number], x: ['y', Number] } }, /no later conversion/],
+    [{ convert: { a: ['x', Number], b: ['x', Number] } }, /another conversion/],
+    [{ convert: { map: ['x', Number] } }, /is a StoredMap/],
+  ]) assert.match(problem(settings), message);
+  assert.throws(() => problem({ names: { a: '_a' } }), /public names/);
+  assert.throws(() => problem({ convert: { a: Number } }), /and a function/);
+});
