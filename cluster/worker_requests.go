@@ -31,6 +31,13 @@ const (
 	KindCode       peer.Kind = 31 // CodeRequest
 )
 
+// The kinds of package reads.
+const (
+	KindRead         peer.Kind = 12 // SlotRead, from a server to any node
+	KindOpenRead     peer.Kind = 13 // OpenReadQuery, from any node to a server
+	KindReadBacklogs peer.Kind = 14 // BacklogsQuery, between servers
+)
+
 // The streams that worker nodes open.
 const (
 	StreamAPI    peer.Stream = 1 // HTTP/2, with the API requests of functions

@@ -36,7 +36,9 @@ func checkStateful(all []*replayed, plan audit.Plan, h History) (broken []Violat
 		return nil, nil
 	}
 	slices.SortStableFunc(events, func(a, b audit.Event) int { return cmp.Compare(a.At, b.At) })
-	problems, caused := audit.Stateful(events, observations(h), final)
+	seen := observations(h)
+	broken = addReads(h, seen)
+	problems, caused := audit.Stateful(events, seen, final)
 	for _, p := range problems {
 		broken = append(broken, Violation(p))
 	}

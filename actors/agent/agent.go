@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -97,7 +98,7 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	pinned := newPinnedPool(&unitPool{workers: workers, offered: config.Resources}, config.Memory)
 	a := &Agent{
 		crew: crew{system: s, cpus: newNodeScheduler(s, cpus), proposer: config.Proposer, workers: pinned, code: config.Environments, pool: pool, name: config.Name, chance: config.Chance,
-			inProcess: config.InProcess, pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
+			readers: new(sync.Map), inProcess: config.InProcess, pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, config.Resolver, pool)},
 		config: config, gone: make(chan struct{}),
 	}
@@ -423,7 +424,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 }
 
 func (a *agent) hire(c actor.Context, key slotKey) {
-	st := &seat{crew: &a.crew, key: key, ledger: newLedger(), streams: map[attempt]*itemStream{}}
+	st := &seat{crew: &a.crew, key: key, ledger: newLedger(), reads: new(slotReads), streams: map[attempt]*itemStream{}}
 	st.workerBlobs = SlotBlobs{a.blobs.Store, st.ledger}
 	// No name is used twice: what was sent to a slot that has ended, or said of
 	// it to a partition, never meets another.
@@ -441,6 +442,8 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 	}
 	a.slots[key] = &post{pid: pid, ledger: st.ledger, occupied: &st.occupied}
 	a.names[pid.Id] = key
+	st.reads.pid = pid
+	a.readers.Store(pid.Id, st.reads)
 }
 
 func (a *agent) assign(c actor.Context, p *post, j *job) {

@@ -93,6 +93,10 @@ const cancelled = "the call was cancelled"
 
 // release hands a call back that is not running, and says why.
 func (s *seat) release(c actor.Context, l *lease, why string) {
+	if l.read != nil {
+		s.endRead(c, l, returned(messages.ReadOutcome_REFUSED))
+		return
+	}
 	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: messages.Outcome_RELEASED, Failure: &messages.Failure{Message: why}, Started: l.began})
 }
 

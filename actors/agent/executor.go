@@ -15,11 +15,12 @@ type executor struct {
 	*seat
 	source leaseSource
 
-	queue  leaseQueue
-	worker slotWorker
-	cpu    slotCPU
-	loader loader
-	home   home
+	queue   leaseQueue
+	worker  slotWorker
+	cpu     slotCPU
+	loader  loader
+	home    home
+	reading readQueue
 
 	measured window
 	watching actors.AlarmClock // fires when the running call may have become too slow
@@ -53,6 +54,7 @@ func newExecutor(st *seat, source leaseSource, policy workerPolicy) *executor {
 	e.loader = loader{seat: st, queue: &e.queue}
 	e.home = home{seat: st, queue: &e.queue}
 	e.worker = slotWorker{seat: st, workerPolicy: policy, queue: &e.queue, cpu: &e.cpu, home: &e.home}
+	e.reading = readQueue{seat: st, queue: &e.queue, worker: &e.worker}
 	return e
 }
 
@@ -115,6 +117,12 @@ func (e *executor) receive(c actor.Context) {
 	case *homeOverdue:
 		e.home.alarm.Fired()
 		e.feed(c)
+	case *readsDue:
+		e.reading.alarm.Disarm()
+		e.feed(c)
+	case *refreshed:
+		e.reading.refreshed(m)
+		e.feed(c)
 	case *messages.PrintedQuery:
 		e.worker.printed(c)
 	case *actor.Restarting:
@@ -127,6 +135,9 @@ func (e *executor) receive(c actor.Context) {
 // afterMessage must run after each message of the actor.
 func (e *executor) afterMessage(c actor.Context) {
 	defer e.tell()
+	if e.reading.active && e.worker.state != workerDetached {
+		e.reading.expire(c)
+	}
 	e.leaveCPU(c)
 	e.worker.askForLoaded(c)
 }
@@ -146,6 +157,8 @@ func (e *executor) detach() {
 	e.watching.Disarm()
 	e.spacing.Disarm()
 	e.home.alarm.Disarm()
+	e.reading.alarm.Disarm()
+	e.queue.refuseReads()
 	e.cpu.timeout.Disarm()
 	e.worker.detach()
 }
@@ -154,7 +167,7 @@ func (e *executor) detach() {
 func (e *executor) fall(c actor.Context) {
 	e.detach()
 	e.worker.setLacks("")
-	if e.queue.runs() {
+	if e.queue.runs() && !e.queue.runsRead() {
 		e.crashed(c, &messages.Failure{Type: "crash", Message: "the slot's actor panicked"}, Exited{})
 		return
 	}
@@ -247,6 +260,8 @@ func (e *executor) wanted() uint32 {
 		return e.granted // its worker will be back
 	case e.queue.overrun != nil && e.queue.overrun.start.Claimed && !e.ledger.claimOf(e.queue.overrun.attempt).isPending():
 		return 0 // a refused turn has no lease, so it would not fill a window of 1
+	case e.queue.overrun != nil && e.queue.overrun.read != nil:
+		return 0 // nor has a read
 	case e.queue.overrun != nil:
 		return 1
 	}

@@ -29,7 +29,7 @@ func (e *executor) lost(c actor.Context, m *gone) {
 	case m.cause == crashed && e.queue.runs():
 		e.crashed(c, &messages.Failure{Type: "crash", Message: "the worker died: " + message}, m.exit)
 	default:
-		if why := whyRestarted(m); why != "" && e.queue.runs() && e.level() >= messages.LevelRestartNotes {
+		if why := whyRestarted(m); why != "" && e.queue.runs() && !e.queue.runsRead() && e.level() >= messages.LevelRestartNotes {
 			e.ledger.addRestart(e.queue.first().attempt, why)
 		}
 		e.unfeed(c, m.exit)
@@ -55,6 +55,10 @@ func (e *executor) expire(c actor.Context, why *messages.Failure, exit Exited) {
 // crashed fails the running call, and leaves the calls behind it to the source.
 func (e *executor) crashed(c actor.Context, why *messages.Failure, exit Exited) {
 	e.completeStopped(c, e.queue.first(), messages.Outcome_CRASH, why, outputOf(exit, e.queue.first().attempt))
+	if e.queue.runsRead() { // the partition does not learn of this crash, so the other leases stay valid
+		e.queue.pop()
+		return
+	}
 	e.source.crashed(c, e.queue.leases[1:])
 	e.queue.clear()
 }

@@ -13,6 +13,7 @@ import (
 // insert queues a lease.
 func (e *executor) insert(l *lease) {
 	e.cpu.recordCallGap()
+	l.stays = e.reading.active && time.Now().Before(e.reading.callsStay)
 	if at := e.queue.insert(l); l.start.HomeWait > 0 {
 		e.home.arrive(at)
 	}
@@ -20,6 +21,9 @@ func (e *executor) insert(l *lease) {
 
 // feed gives the worker what it may have.
 func (e *executor) feed(c actor.Context) {
+	if e.reading.active {
+		e.reading.dropAbandoned(c)
+	}
 	if e.home.tend(c); e.worker.give(c) {
 		return
 	}
@@ -44,12 +48,15 @@ func (e *executor) feed(c actor.Context) {
 		}
 		return
 	}
+	if e.reading.active {
+		e.reading.takeTurns(c)
+	}
 	e.loader.refuseTooLarge(c)
 	depth := e.depth()
 	works := make([]work, 0, max(0, min(depth, e.queue.len())-e.queue.fed))
 	for ; e.queue.fed < min(depth, e.queue.len()); e.queue.fed++ {
 		l := e.queue.next()
-		if e.worker.reachedLimit() || e.home.awaitsWrite() || !e.loader.prepared(c, l) || !e.source.mayStart(c, l) || !e.isSpaced(c, l) {
+		if e.worker.reachedLimit() || e.reading.holdsBack(l) || e.home.awaitsWrite() || !e.loader.prepared(c, l) || !e.source.mayStart(c, l) || !e.isSpaced(c, l) {
 			break
 		}
 		if e.queue.fed == 0 {
@@ -119,6 +126,10 @@ func (e *executor) finishOne(c actor.Context, d *Done, awaited time.Duration) {
 	if e.queue.fed == 0 || e.queue.first().attempt != (attempt{d.Call, d.Attempt}) {
 		return
 	}
+	if e.queue.runsRead() {
+		e.reading.finish(c, d)
+		return
+	}
 	l := e.queue.pop()
 	if d.Outcome == messages.Outcome_RELEASED && !l.aborted {
 		e.source.notStarted(c, l)
@@ -151,8 +162,10 @@ func (e *executor) finishOne(c actor.Context, d *Done, awaited time.Duration) {
 		if !e.claimTurn(l, one) && e.holdsOutcome(l) {
 			one.holdUntil = time.Now().Add(maxHold)
 		}
-		if e.home.active && l.isPlainMethod() && !refused && len(d.Changes.GetState()) > 0 {
-			e.home.wrote(l, d.Changes)
+		if l.isPlainMethod() && !refused && len(d.Changes.GetState()) > 0 {
+			if e.reads.recordWrite(l, d.Changes); e.home.active {
+				e.home.wrote(l, d.Changes)
+			}
 		}
 	}
 }
@@ -208,6 +221,9 @@ func (e *executor) releaseBehindOverrun(c actor.Context) {
 
 // keepsWaiting reports whether a call stays behind a slow one.
 func (e *executor) keepsWaiting(l *lease) bool {
+	if l.read != nil {
+		return e.reading.canRun()
+	}
 	if e.granted == 0 || e.stopping || !e.mayRun() {
 		return false
 	}
@@ -265,7 +281,14 @@ func (e *executor) watch(c actor.Context) {
 	if e.queue.fed == 0 || e.queue.len() < 2 || e.queue.overrun != nil {
 		return
 	}
-	if over := e.slow(); time.Now().Before(over) {
+	over := e.slow()
+	if e.queue.runsRead() {
+		over = e.reading.overrunAt()
+	}
+	if over.IsZero() || !slices.ContainsFunc(e.queue.leases[1:], func(l *lease) bool { return l.read == nil }) {
+		return // reads have their own deadlines
+	}
+	if time.Now().Before(over) {
 		e.watching.Arm(e.system, c.Self(), over, &watch{})
 		return
 	}

@@ -204,6 +204,11 @@ func (e *executor) appends(c actor.Context, m *appends) {
 	if m.generation != e.worker.generation || !e.queue.runs() || e.queue.first().attempt != a {
 		return
 	}
+	if r := e.queue.first().read; r != nil {
+		r.respond(&messages.ReadOutcome{Fallback: messages.ReadFallback_FALLBACK_EFFECT})
+		e.reading.abort(c)
+		return
+	}
 	t := e.streams[a]
 	if t == nil {
 		t = &itemStream{crew: e.crew, attempt: a, slot: c.Self(), lessee: e.lessee, session: e.session, group: e.job.group}

@@ -45,7 +45,7 @@ type (
 func (w *wideSlot) laneProducer(self *actor.PID, ref *laneRef) actor.Producer {
 	own := *w.crew
 	own.cpus = newNodeScheduler(w.system, 1)
-	st := &seat{crew: &own, key: w.key, ledger: w.ledger, workerBlobs: w.workerBlobs, job: w.job, session: w.session, ctx: w.ctx, granted: 1,
+	st := &seat{crew: &own, key: w.key, ledger: w.ledger, reads: w.reads, workerBlobs: w.workerBlobs, job: w.job, session: w.session, ctx: w.ctx, granted: 1,
 		streams: map[attempt]*itemStream{}, lessee: self}
 	link := &laneLink{ref: ref, nodeCPUs: w.cpus}
 	return func() actor.Actor {
@@ -92,6 +92,11 @@ func (l *lane) handle(c actor.Context) {
 
 func (l *lane) accept(c actor.Context, m *lease) {
 	l.received++
+	if m.read != nil {
+		l.executor.reading.add(c, m)
+		l.executor.feed(c)
+		return
+	}
 	if name := actorOf(m.start); m.start.RunAhead {
 		l.chain = name.class + name.id
 	} else if l.executor.queue.len() == 0 {

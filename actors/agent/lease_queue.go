@@ -14,6 +14,9 @@ type lease struct {
 	aborted bool  // cancelled while it was with the worker
 	began   int64 // microseconds: its worker was ended while it ran, and it is to run again; 0: it has not begun
 
+	read  *read // nil unless it is a read
+	stays bool  // it waits even for a slow read
+
 	offered time.Time // when a step arrived with an offer of its parent's next turn
 
 	received  time.Time // when a call with rate limits reached the node
@@ -72,7 +75,22 @@ func (q *leaseQueue) waiting() []*lease { return q.leases[q.fed:] }
 // next returns the first of those.
 func (q *leaseQueue) next() *lease { return q.leases[q.fed] }
 
-func (q *leaseQueue) clear() { q.leases, q.fed, q.overrun = nil, 0, nil }
+// clear empties the queue, and returns its reads to their servers.
+func (q *leaseQueue) clear() {
+	q.refuseReads()
+	q.leases, q.fed, q.overrun = nil, 0, nil
+}
+
+func (q *leaseQueue) refuseReads() {
+	for _, l := range q.leases {
+		if l.read != nil {
+			l.read.respond(returned(messages.ReadOutcome_REFUSED))
+		}
+	}
+}
+
+// runsRead reports whether the worker has a read.
+func (q *leaseQueue) runsRead() bool { return q.fed > 0 && q.leases[0].read != nil }
 
 func (q *leaseQueue) pop() *lease {
 	l := q.leases[0]

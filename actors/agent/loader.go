@@ -52,6 +52,10 @@ func (r *loader) workOf(l *lease) work {
 		w.State, w.Checkpoint = l.state, l.checkpoint
 		l.arguments, l.turn, l.state, l.checkpoint = nil, nil, nil, nil
 	}
+	if l.read != nil {
+		l.read.uncount()
+		w.Blobs = nil // a read stores nothing
+	}
 	r.addMaps(l, &w.Work)
 	return w
 }

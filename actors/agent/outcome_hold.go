@@ -14,7 +14,7 @@ const (
 
 // holdsOutcome reports whether the outcome of a call that has just left the queue may wait for the next.
 func (e *executor) holdsOutcome(l *lease) bool {
-	return e.queue.len() > 0 && e.measured.isBatched(l) && e.measured.isBatched(e.queue.first())
+	return e.queue.len() > 0 && e.queue.first().read == nil && e.measured.isBatched(l) && e.measured.isBatched(e.queue.first())
 }
 
 // isBatched reports whether a call is a short method, or a short call on a slot that runs durable

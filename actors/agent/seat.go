@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,6 +20,7 @@ type seat struct {
 	*crew
 	key    slotKey
 	ledger *ledger
+	reads  *slotReads
 
 	occupied occupancy // the agent reads it
 
@@ -60,6 +62,8 @@ type crew struct {
 	outcomes *outcomes
 	cpus     *nodeScheduler
 	spacer   *spacer // nil with a test clock
+
+	readers *sync.Map // the *slotReads of each slot, by its actor's name
 
 	pinned     *pinnedPool
 	partitions Partitions

@@ -75,7 +75,7 @@ func actorOf(s *messages.Start) actorName {
 }
 
 func (l *lease) isHomeReader() bool {
-	return l.start.HomeWait > 0 && l.start.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD
+	return l.read == nil && l.start.HomeWait > 0 && l.start.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD
 }
 
 // writesTo reports whether a lease can change the instance that a reader needs.
@@ -145,6 +145,19 @@ func (h *home) hasWriterBefore(at int) bool {
 	return slices.ContainsFunc(h.queue.leases[:at], func(w *lease) bool { return w.writesTo(h.queue.leases[at]) })
 }
 
+// extendWait restarts a call's wait with each read before it, because reads take turns with it.
+func (h *home) extendWait(l *lease, now time.Time) {
+	if l.leaves.IsZero() || h.queue.first().read == nil {
+		return
+	}
+	if h.queue.fed > 0 {
+		now = h.queue.since
+	}
+	if leaves := now.Add(time.Duration(l.start.HomeWait) * time.Millisecond); leaves.After(l.leaves) {
+		l.leaves = leaves
+	}
+}
+
 // tend releases the calls that need a newer state, and those that have waited for too long.
 func (h *home) tend(c actor.Context) {
 	if !h.active {
@@ -152,7 +165,9 @@ func (h *home) tend(c actor.Context) {
 	}
 	now, next := time.Now(), time.Time{}
 	for i := h.queue.fed; i < h.queue.len(); i++ {
-		switch l := h.queue.leases[i]; {
+		l := h.queue.leases[i]
+		h.extendWait(l, now)
+		switch {
 		case l.outdated && !h.hasWriterBefore(i):
 			h.complete(c.Self(), l.attempt, &messages.Complete{Outcome: messages.Outcome_RELEASED, Outdated: true, Failure: &messages.Failure{Message: "the actor's state has changed"}})
 		case l.leaves.IsZero() || i == 0:

@@ -19,6 +19,10 @@ func outputOf(e Exited, a attempt) *Done {
 // completeStopped ends an attempt that crashed, timed out or was cancelled. Of its output, only the log,
 // the artifacts and the tags are sent.
 func (s *seat) completeStopped(c actor.Context, l *lease, how messages.Outcome, why *messages.Failure, output *Done) {
+	if l.read != nil {
+		s.endRead(c, l, outcomeOfRead(l, &Done{Outcome: how, Failure: why}))
+		return
+	}
 	var blobs *outcomeBlobs
 	if len(output.Artifacts) > 0 {
 		blobs = s.knownBlobs(s.ledger.lifetime(l.attempt), l)

@@ -25,9 +25,10 @@ var errMapsNeedUpgrade = fmt.Errorf("upgrade required: stored maps and notificat
 
 // mapReads serves one attempt's reads of stored maps, and records them in case the attempt fails.
 type mapReads struct {
-	seat    *seat // only for the fields that never change
-	attempt attempt
-	start   *messages.Start
+	seat     *seat // only for the fields that never change
+	attempt  attempt
+	start    *messages.Start
+	unleased *read // nil unless the attempt is a read
 
 	mu       sync.Mutex
 	seen     []messages.MapRead
@@ -38,13 +39,17 @@ type mapReads struct {
 // addMaps lets a method read its actor's maps.
 func (r *loader) addMaps(l *lease, w *Work) {
 	if l.start.Kind.Method() {
-		l.reads = &mapReads{seat: r.seat, attempt: l.attempt, start: l.start}
+		l.reads = &mapReads{seat: r.seat, attempt: l.attempt, start: l.start, unleased: l.read}
 		w.Maps, w.ReadMap = l.start.Maps, l.reads.read
 	}
 }
 
 func (m *mapReads) read(tag string, r *messages.MapRange, respond func(*messages.MapPage, error)) {
 	m.seat.pool.Do(func() {
+		if m.unleased != nil {
+			respond(m.queryServer(tag, r))
+			return
+		}
 		page, err := m.query(m.seat.ledger.lifetime(m.attempt), tag, r)
 		m.record(r, page, err)
 		respond(page, err)
@@ -81,6 +86,32 @@ func (m *mapReads) query(ctx context.Context, tag string, r *messages.MapRange) 
 			return page, err
 		}
 	}
+}
+
+// queryServer reads a page for a read. After any error of the server, the read must start again.
+func (m *mapReads) queryServer(tag string, r *messages.MapRange) (*messages.MapPage, error) {
+	if _, err := mapkey.Select(r); err != nil || tag == "" {
+		return &messages.MapPage{}, err
+	}
+	ctx, cancel := context.WithTimeout(m.unleased.ctx, fetchLimit)
+	defer cancel()
+	response, err := m.unleased.query(ctx, &messages.OpenReadQuery{Call: m.start.Call, Tag: tag, Range: r})
+	if err != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.outdated = err
+	}
+	return response.GetMap(), err
+}
+
+// isOutdated reports whether the attempt's version could not be read. m may be nil.
+func (m *mapReads) isOutdated() bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.outdated != nil
 }
 
 func (m *mapReads) record(r *messages.MapRange, page *messages.MapPage, err error) {

@@ -33,6 +33,10 @@ type wideSlot struct {
 	failures int      // of that worker's starts, in a row
 	parked   bool     // the scheduler counts the idle lanes as a parked worker
 
+	reading  int       // the busy lanes that have received a read
+	waiting  []*lease  // for a lane, oldest first
+	advanced time.Time // when the oldest of those last got one
+
 	throttle throttle
 	returned []*lease // they could not start, and are released once the window is narrow enough
 	ticks    actors.AlarmClock
@@ -44,6 +48,7 @@ type laneRef struct {
 	job     *job
 	sent    uint64 // leases
 	busy    bool
+	reading bool // it has received a read since it became busy
 	stopped bool
 	actor   actorName // its key in byActor, or zero
 	since   time.Time // when it became busy or idle
@@ -69,6 +74,9 @@ func (w *wideSlot) Receive(c actor.Context) {
 		w.askForSlots(c)
 	case *laneIdle:
 		w.laneIdle(c, m)
+		w.routeWaiting(c)
+	case *lease:
+		w.take(c, m)
 	case *laneReturns:
 		w.laneReturns(c, m)
 	case *slotStatus:
@@ -83,6 +91,7 @@ func (w *wideSlot) Receive(c actor.Context) {
 		}
 	case *wideTick:
 		w.ticks.Fired()
+		w.expireWaiting(c)
 		w.tick(c)
 	case *endWorker:
 		w.evicted(c)
@@ -113,20 +122,23 @@ func (w *wideSlot) Receive(c actor.Context) {
 }
 
 func (w *wideSlot) receiveDetached(c actor.Context) {
-	switch c.Message().(type) {
+	switch m := c.Message().(type) {
+	case *lease:
+		m.read.respond(returned(messages.ReadOutcome_REFUSED))
 	case *messages.PrintedQuery:
 		c.Respond(&messages.PrintedAnswer{})
 	case *actor.Stopped:
 		w.granter.closeSession()
 		w.dropClaim()
+		w.closeReads(c)
 	}
 }
 
 // takeAll passes new leases to lanes.
 func (w *wideSlot) takeAll(c actor.Context, some []*messages.Start) {
 	for _, start := range some {
-		if l := w.granter.accept(c, start); l != nil && !w.granter.endWithoutWorker(c, l) {
-			w.route(c, l)
+		if l := w.granter.accept(c, start); l != nil {
+			w.take(c, l)
 		}
 	}
 	w.granter.grant(c)
@@ -137,7 +149,7 @@ func (w *wideSlot) abort(c actor.Context, m *messages.Abort) {
 	a := attempt{messages.CallIDFrom(m.Call), m.Attempt}
 	if ref := w.ledger.laneOf(a); ref != nil && !ref.stopped {
 		c.Send(ref.pid, &laneAbort{m})
-	} else if m.Session == w.session && w.job != nil {
+	} else if m.Session == w.session && w.job != nil && !w.abortWaiting(c, a) {
 		w.abortUnqueued(c, a)
 	}
 }
@@ -227,8 +239,12 @@ func (w *wideSlot) route(c actor.Context, l *lease) {
 			w.byActor[name] = ref
 		}
 	}
-	ref.sent++
-	w.ledger.place(l.attempt, ref)
+	if ref.sent++; l.read == nil {
+		w.ledger.place(l.attempt, ref)
+	} else if !ref.reading {
+		ref.reading = true
+		w.reading++
+	}
 	c.Send(ref.pid, l)
 }
 
@@ -280,7 +296,10 @@ func (w *wideSlot) setIdle(ref *laneRef) {
 	if w.byActor[ref.actor] == ref {
 		delete(w.byActor, ref.actor)
 	}
-	w.busy--
+	if w.busy--; ref.reading {
+		ref.reading = false
+		w.reading--
+	}
 	ref.busy, ref.since = false, time.Now()
 	ref.job.wide.own.setBusy(ref)
 }
@@ -330,7 +349,8 @@ func (w *wideSlot) stopLane(c actor.Context, ref *laneRef) {
 
 // stopWorkers stops all lanes, and reports whether some of them have yet to exit.
 func (w *wideSlot) stopWorkers(c actor.Context) (remaining bool) {
-	w.failing, w.idle = nil, nil
+	w.failing, w.idle, w.waiting = nil, nil, nil
+	w.reads.interrupt(false)
 	for _, ref := range w.lanes {
 		w.stopLane(c, ref)
 	}

@@ -44,6 +44,9 @@ type Server interface {
 	SessionOf(ctx context.Context, call messages.CallID) (string, error)
 	// Lease sends a query to a replica of the call's partition. If latest is set, the read is linearizable.
 	Lease(ctx context.Context, q *messages.LeaseQuery, latest bool) (*messages.LeaseStatus, error)
+	// QueryRead serves a query about the actor of a read. It fails unless this server has sent the read to
+	// that node, and is still waiting for it.
+	QueryRead(ctx context.Context, from messages.NodeID, q *messages.OpenReadQuery) (*messages.QueryResponse, error)
 	// ReceiptKeys returns the keys that verify receipts. The first one signs them.
 	ReceiptKeys() [][]byte
 	// AllowBlobs returns the blob of each handle's URL, if a call of the processor may name them all.
@@ -108,6 +111,7 @@ func (l *List) Rules() peer.WorkerRules {
 			cluster.KindPropose:    handler(l, l.propose),
 			cluster.KindReadIndex:  handler(l, l.readIndex),
 			cluster.KindQuery:      handler(l, l.query),
+			cluster.KindOpenRead:   handler(l, l.openRead),
 			cluster.KindView:       handler(l, l.view),
 			cluster.KindAnnounce:   handler(l, l.announce),
 			cluster.KindLeave:      handler(l, l.leave),
@@ -125,7 +129,7 @@ func (l *List) Rules() peer.WorkerRules {
 			cluster.StreamBlobs:  s.ServeBlobs,
 		},
 		OneWay:   []peer.Kind{l.config.ActorKind},
-		Outgoing: []peer.Kind{l.config.ActorKind},
+		Outgoing: []peer.Kind{l.config.ActorKind, cluster.KindRead},
 		Denied:   l.record,
 	}
 }

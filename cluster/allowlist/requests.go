@@ -83,6 +83,10 @@ func (l *List) journal(ctx context.Context, from peer.Worker, q *messages.QueryR
 	return messages.Encode(response)
 }
 
+func (l *List) openRead(ctx context.Context, from peer.Worker, q *messages.OpenReadQuery) ([]byte, error) {
+	return encoded(l.config.Server.QueryRead(ctx, from.Node, q))
+}
+
 func (l *List) view(ctx context.Context, from peer.Worker, q *messages.WorkerViewRequest) ([]byte, error) {
 	return encoded(l.config.Server.View(ctx, from, q))
 }

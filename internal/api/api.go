@@ -98,6 +98,9 @@ type Config struct {
 	// Expressions checks and previews the expressions of workflows. If nil, they are rejected.
 	Expressions Expressions
 
+	// Reader runs reads of actors. If it is nil, they become ordinary calls.
+	Reader tasks.Reader
+
 	// Traced says that the node tells a collector of traces.
 	Traced bool
 
@@ -170,7 +173,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	calls.Traced, runs = config.Traced, calls
 	dead = letters.New(calls, cluster, reader, sockets, guard)
 	tasks := tasks.New(calls, cluster, reader, sockets, running)
-	tasks.Guard = guard
+	tasks.Guard, tasks.Reader = guard, config.Reader
 	handler := &tasksHandler{
 		tasks, calls,
 		dead,
@@ -236,6 +239,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		addMetrics(config.Metrics, running, waiting, memory)
 		paths.get("/metrics", serveMetrics(config, stored))
 		config.Metrics.MustRegister(deniedCounter(guard), hooks.Rejected)
+		config.Metrics.MustRegister(tasks.ReadMetrics()...)
 	}
 	known := guard.Identify(calls.Blobs.Route(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux)))))
 	public := admission.LimitMemory(memory, hooks)

@@ -111,7 +111,7 @@ func (n *Node) createControllers() {
 	slots := func(ctx context.Context, node messages.NodeID) (*messages.NodeSlots, error) {
 		return n.system.Slots(ctx, node, 0)
 	}
-	n.demand = controller.NewDemand(n.replicas, n.router, slots, n.log)
+	n.demand = controller.NewDemand(n.replicas, n.router, slots, apiReads{n}.backlogs, n.log)
 	n.accessMode = &controller.AccessMode{Self: n.self, Place: n.place, Model: n.model, Router: n.router, Access: n.config.Access,
 		Kick: n.kick, Log: n.log}
 	n.stalls = &controller.StallWatcher{Self: n.self, DataDir: n.place.Path, Replicas: n.replicas, Peers: n.peers, Store: n.store,

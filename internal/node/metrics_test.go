@@ -174,7 +174,7 @@ func TestMetricsFollowCalls(t *testing.T) {
 // --metrics-sockets limits the number of sockets.
 // A processor has five series, and one for each Celery queue, which the limit on its sockets bounds.
 // A scheduler has two for each of its resources.
-var bounded = regexp.MustCompile(`^(group|state|what|part|version|quantile|sink|source|outcome|socket|processor|kind|scheduler|resource|queue)$`)
+var bounded = regexp.MustCompile(`^(group|state|what|part|version|quantile|sink|source|outcome|socket|processor|kind|scheduler|resource|queue|reason)$`)
 
 // checkFamily holds a metric against the conventions: a help, units in full, _total
 // behind counters alone.

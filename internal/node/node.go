@@ -22,6 +22,7 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/cluster/reads"
 	"github.com/elasticcode/flow/cluster/rollback"
 	"github.com/elasticcode/flow/cluster/rotation"
 	"github.com/elasticcode/flow/cluster/trust"
@@ -82,6 +83,7 @@ type Node struct {
 	loops     atomic.Pointer[loops] // nil until the node belongs to a network
 	system    *actors.System
 	agent     *agent.Agent
+	reads     *reads.Service
 	code      runner.Runtime
 	api       *api.API
 	metrics   *metrics.Server
@@ -356,6 +358,7 @@ func (n *Node) openWork(c *shutdown.Closers) (err error) {
 	if err != nil {
 		return err
 	}
+	n.openReads(c)
 	c.Add("agent", func(ctx context.Context) error {
 		n.stopAgent(ctx)
 		return nil
@@ -377,7 +380,7 @@ func (n *Node) connectMetrics() {
 func (n *Node) serveWorkers() {
 	n.workerService = &workerservice.Service{Self: n.self, Info: n.info, Identity: n.identity, Model: n.model, Replicas: n.replicas,
 		Members: n.members, Peers: n.peers, Router: n.router, Blobs: n.blobs, Secrets: n.secrets, CodeStore: n.codeStore,
-		API: n.api, System: n.system, Agent: n.agent, Metrics: n.metrics, SecretFor: n.code.SecretFor, Behind: n.behind,
+		API: n.api, System: n.system, Agent: n.agent, Reads: n.reads, Metrics: n.metrics, SecretFor: n.code.SecretFor, Behind: n.behind,
 		Stopping: n.stopping, Tasks: &n.tasks, Now: n.boundary.Now, Log: n.log}
 	n.workerService.Start()
 }

@@ -62,7 +62,8 @@ type actors struct {
 // account is what the log implies about an actor.
 type account struct {
 	state    string
-	tags     map[string]string // the state that workers received with each tag
+	tags     map[string]string         // the state that workers received with each tag
+	commits  map[standin.Account]int64 // when each state was committed
 	ops      []Operation
 	senders  []*tracked // the plain methods that submitted calls, in the order of their commits
 	reminder *reminder
@@ -80,7 +81,7 @@ func newActors(t *timeline, seen map[messages.CallID]Observation) *actors {
 
 func (as *actors) account(a Actor) *account {
 	if as.all[a] == nil {
-		as.all[a] = &account{tags: map[string]string{}}
+		as.all[a] = &account{tags: map[string]string{}, commits: map[standin.Account]int64{}}
 	}
 	return as.all[a]
 }
@@ -118,7 +119,7 @@ func (as *actors) commit(a *account, c *tracked, m *messages.Complete) {
 	// A call that no client watched took effect between its first start and its commit.
 	seen, ok := as.seen[c.id]
 	if !ok {
-		seen = Observation{c.started.At, as.At, string(m.Result)}
+		seen = Observation{Invoked: c.started.At, Returned: as.At, Result: string(m.Result)}
 	}
 	a.ops = append(a.ops, Operation{seen.Invoked, seen.Returned, s.Function != standin.Read, standin.Amount(s.Function, s.Arguments), accountOf(seen.Result)})
 	if s.After != "" && accountOf(string(m.Result)).Version != accountOf(a.state).Version+1 {
@@ -126,6 +127,7 @@ func (as *actors) commit(a *account, c *tracked, m *messages.Complete) {
 	}
 	if state := m.Changes.GetState(); len(state) > 0 {
 		a.state = string(state)
+		a.commits[accountOf(a.state)] = as.At
 	}
 	if requests := m.Changes.GetRequests(); len(requests) > 0 && !s.Kind.Durable() {
 		as.sent[c.id], a.senders = requests, append(a.senders, c)
@@ -170,6 +172,7 @@ func (as *actors) reminded(c *tracked) {
 }
 
 func (as *actors) finish() {
+	as.addReads()
 	sum := int64(0)
 	for _, id := range slices.SortedFunc(maps.Keys(as.all), func(a, b Actor) int { return cmp.Or(cmp.Compare(a.Processor, b.Processor), cmp.Compare(a.ID, b.ID)) }) {
 		a, state := as.all[id], as.final.State(id)

@@ -45,6 +45,8 @@ type LeaseEnded struct{ Call messages.CallID }
 type Observation struct {
 	Invoked, Returned int64 // on the clock of Event.At
 	Result            string
+
+	Socket, ActorID string // set only for a read, which is in no log
 }
 
 // Final reads the partitions after all calls have ended.

@@ -61,6 +61,9 @@ func (l load) stateful(ctx context.Context) {
 	for i := range l.flow.Stateful {
 		clients.Go(func() { l.scenarios(ctx, i) })
 	}
+	for i := range l.flow.Readers {
+		clients.Go(func() { l.readAccounts(ctx, i) })
+	}
 	finished := make(chan struct{})
 	go func() {
 		clients.Wait()

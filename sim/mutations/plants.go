@@ -118,6 +118,8 @@ func mutations() []mutation {
 		{bug: plant.SnapshotNoDedup, faults: []string{"kill", "partition"}, during: 15 * time.Second},
 		{bug: plant.SnapshotNoTimers, faults: []string{"kill", "partition"}, during: 15 * time.Second},
 		{bug: plant.StaleRead, faults: []string{"partition", "split"}, flow: "model.yaml", callers: 1, during: 10 * time.Second},
+		{bug: plant.ReadSkipsIndex, flow: "reads.yaml", callers: 1},
+		{bug: plant.ReadUncommitted, flow: "reads.yaml", callers: 1},
 		{bug: plant.CommitPastEnd, points: []string{"slow-request"}},
 		{bug: plant.ChangeSentEarly, corpus: "early-change.json"},
 		{bug: plant.StallIgnored, corpus: "hung-disk.json"},

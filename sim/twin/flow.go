@@ -51,6 +51,8 @@ type Flow struct {
 
 	Stateful int `json:"stateful,omitempty" yaml:"stateful"` // the number of clients that run the scenarios of package standin
 
+	Readers int `json:"readers,omitempty" yaml:"readers"` // the number of clients that read the actors of package standin without the log
+
 	Outages bool `json:"outages,omitempty" yaml:"outages"` // the stateful clients' calls snooze, stall and have deadlines
 }
 
@@ -188,6 +190,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.Importers < 0 || f.Importers > f.Stateful {
 		return fmt.Errorf("invalid importers %d: must be from 0 to the number of stateful clients", f.Importers)
+	}
+	if f.Readers < 0 || f.Readers > maxStateful || f.Readers > 0 && f.Stateful == 0 {
+		return fmt.Errorf("invalid readers %d: must be from 0 to %d, and needs stateful", f.Readers, maxStateful)
 	}
 	if f.Limits && f.Stateful == 0 {
 		return fmt.Errorf("limits needs stateful clients")

@@ -61,7 +61,7 @@ func RefuseOverload(running *InFlight) connect.RequestGateFunc {
 		}
 		switch spec.Procedure {
 		case messagesconnect.TasksRunProcedure, messagesconnect.TasksSubmitProcedure, messagesconnect.TasksSubmitBatchProcedure, messagesconnect.TasksPublishProcedure,
-			messagesconnect.TasksSendProcedure:
+			messagesconnect.TasksSendProcedure, messagesconnect.ActorsReadProcedure:
 			return nil, rpc.ConnectError(spec.Procedure, running.tooMany("run").Info())
 		}
 		return ctx, nil

@@ -26,6 +26,7 @@ type Service struct {
 	Expressions Expressions // nil if workflows cannot have expressions
 	Evaluator   Evaluator
 	Guard       ExpectGuard
+	Reader      Reader // nil if all reads become calls
 
 	cluster backend.Cluster
 	reads   *backend.Reader
@@ -33,11 +34,13 @@ type Service struct {
 
 	running *admission.InFlight // requests that start work
 	level   atomic.Uint32       // last known feature level of the network
+
+	readMetrics readMetrics
 }
 
 // New creates the service. api.New registers it.
 func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, sockets *target.Cache, running *admission.InFlight) *Service {
-	return &Service{Calls: calls, cluster: cluster, reads: reads, sockets: sockets, running: running}
+	return &Service{Calls: calls, cluster: cluster, reads: reads, sockets: sockets, running: running, readMetrics: newReadMetrics()}
 }
 
 const (

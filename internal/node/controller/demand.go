@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/cluster/reads"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -30,6 +31,7 @@ type Demand struct {
 	replicas *replica.Set
 	router   *cluster.Router
 	slots    SlotReader
+	open     OpenReads
 	log      *slog.Logger
 
 	requests chan chan<- *messages.DemandReport
@@ -47,9 +49,12 @@ type Demand struct {
 // A SlotReader returns the slots of a node.
 type SlotReader func(context.Context, messages.NodeID) (*messages.NodeSlots, error)
 
+// OpenReads returns the backlogs of the reads of actors, which no partition knows.
+type OpenReads func(context.Context) []*messages.Backlog
+
 // NewDemand returns a controller that has not started.
-func NewDemand(replicas *replica.Set, router *cluster.Router, slots SlotReader, log *slog.Logger) *Demand {
-	return &Demand{replicas: replicas, router: router, slots: slots, log: log, requests: make(chan chan<- *messages.DemandReport)}
+func NewDemand(replicas *replica.Set, router *cluster.Router, slots SlotReader, open OpenReads, log *slog.Logger) *Demand {
+	return &Demand{replicas: replicas, router: router, slots: slots, open: open, log: log, requests: make(chan chan<- *messages.DemandReport)}
 }
 
 // Latest returns the last report, or nil unless this node leads. The caller must not change it.
@@ -144,6 +149,8 @@ func (d *Demand) backlogs(ctx context.Context, groups []messages.GroupID) map[me
 	defer cancel()
 	responses := make([]*messages.QueryResponse, len(groups))
 	var queries sync.WaitGroup
+	var open []*messages.Backlog
+	queries.Go(func() { open = d.open(ctx) })
 	for i, group := range groups {
 		queries.Go(func() {
 			index, err := d.router.ReadIndex(ctx, group)
@@ -160,6 +167,7 @@ func (d *Demand) backlogs(ctx context.Context, groups []messages.GroupID) map[me
 	found := map[messages.GroupID][]*messages.Backlog{}
 	for i, response := range responses {
 		if response != nil {
+			reads.AddBacklogs(response.Backlogs, open)
 			found[groups[i]] = response.Backlogs
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
+	"github.com/elasticcode/flow/internal/state/partition/readplan"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
@@ -103,6 +104,8 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		to.Erasable = erasure.Search(view, q.Erasable)
 	case *messages.QueryRequest_Release:
 		to.Release = erasure.Release(view, q.Release)
+	case *messages.QueryRequest_Read:
+		to.Read = readplan.Plan(view, q.Read)
 	case *messages.QueryRequest_Map:
 		page, err := partition.ReadMap(view, q.Map)
 		to.Map = page

@@ -19,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/cluster/reads"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/cluster/tunnel"
 	"github.com/elasticcode/flow/internal/api/guard"
@@ -230,6 +231,9 @@ func (w *workerNode) openWork(c *shutdown.Closers) (err error) {
 		Blobs:        agent.Blobs{Store: w.blobs.Store, Fetch: remote.fetchBlobs, Allow: remote.allowBlobs},
 		Environments: w.code.Source, Workers: w.code.Workers, Leader: actorlink.AnyLeader, AwaitCalls: w.config.Grace == 0, OnLoad: w.onLoad,
 		InProcess: w.config.External.GetInProcess()})
+	if err == nil {
+		reads.ServeSlots(w.peers, w.agent.Read)
+	}
 	return err
 }
 

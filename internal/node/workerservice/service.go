@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/cluster/allowlist"
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/cluster/reads"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/guard"
@@ -58,6 +59,7 @@ type Service struct {
 	API       *api.API
 	System    *actors.System
 	Agent     *agent.Agent
+	Reads     *reads.Service
 	Metrics   *metrics.Server
 	SecretFor func(list []*messages.Repository, repository string) string
 	Behind    func() error // fails while the model may be stale
@@ -95,6 +97,11 @@ func (s *Service) Start() {
 	})
 	s.Peers.ServeWorkers(rules)
 	s.Tasks.Go(func() { s.run(s.Stopping) })
+}
+
+// QueryRead implements allowlist.Server.
+func (s *Service) QueryRead(ctx context.Context, from messages.NodeID, q *messages.OpenReadQuery) (*messages.QueryResponse, error) {
+	return s.Reads.Query(ctx, from, q)
 }
 
 // run does nothing until the first worker node connects.

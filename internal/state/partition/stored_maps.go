@@ -18,7 +18,11 @@ func ReadMap(view kv.View, q *messages.MapQuery) (*messages.MapPage, error) {
 		return nil, err
 	}
 	if len(q.Call) == 0 {
-		return storedmap.Load(view, findActor(view, q.Processor, q.Class, q.ActorId)).Page(view, q.Range, in, nil), nil
+		id := findActor(view, q.Processor, q.Class, q.ActorId)
+		if q.Tag != "" && q.Tag != actor.Tag(view, id) {
+			return nil, messages.Errorf(messages.Conflict, "read", "map "+q.Range.GetMap(), "the actor was deleted or has changed too much since the method started")
+		}
+		return storedmap.Load(view, id).Page(view, q.Range, in, nil), nil
 	}
 	var rec *call.Record
 	if place, ok := call.Find(view, messages.CallIDFrom(q.Call)); ok {

@@ -66,6 +66,12 @@ func heldKey(ctx *apply.Context, rec *call.Record) string {
 // actorRules locate an actor's ID among a method's arguments.
 var actorRules = &messages.KeyRules{Per: messages.ActorIDArgument, Position: 1}
 
+// ActorID returns the actor that a method's arguments name. They must not contain large values.
+func ActorID(args *messages.Arguments) (id string, ok bool) {
+	id, ok = keyText(argument(args, actorRules.Per, actorRules.Position))
+	return id, ok && len(id) <= messages.MaxMailboxKey
+}
+
 // readKey returns the key of a call with these arguments, or describes why it has none. commit is
 // the code that the call is pinned to, if any.
 func readKey(ctx *apply.Context, k *socket.Socket, args *messages.Arguments, commit string) (id keyed.ID, problem string) {
