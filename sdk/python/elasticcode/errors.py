@@ -25,6 +25,7 @@ class FlowError(Exception):
     _seen = False  # the program has read this error, so flush() does not raise it
     _kind = ""  # the kind of a node's error, such as CONFLICT
     _retry_after = 0.0  # seconds that the server asked the client to wait
+    _actor_full = False  # an actor has reached its max_waiting
 
 
 class Refused(FlowError, ValueError):

@@ -113,6 +113,7 @@ class Socket(Sockets, Generic[P, R]):
     """
 
     _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
+    _waits_for_room = False  # enqueue() retries while an actor is full
     _declared: Declared | None = None
     _code: _expected.Code | None = None  # set for a task, whose calls can wait for its deployment
     _connection: Any = None  # from options(transaction=…)
@@ -169,7 +170,7 @@ class Socket(Sockets, Generic[P, R]):
         """Sends a call, and returns as soon as the call is durable, without waiting for its result.
 
         If the call cannot be stored within 5 seconds, this method raises an error. Change that timeout with
-        `options(enqueue_timeout=…)`.
+        `options(enqueue_timeout=…)`. Without that option, an actor at its `max_waiting` raises `Full` immediately.
 
         If the error is `Unreachable`, the call may or may not have been stored. To resend it without creating a
         duplicate, use `options(key=error.key)`.
@@ -178,7 +179,7 @@ class Socket(Sockets, Generic[P, R]):
             return self._typed(_transactions.insert(self._connection, self._row(a, k)))
         token = _expected.current.set(self._code)
         try:
-            return self._typed(_dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, a, k)))
+            return self._typed(_dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, a, k), self._waits_for_room))
         finally:
             _expected.current.reset(token)
 
@@ -190,7 +191,7 @@ class Socket(Sockets, Generic[P, R]):
             return self._typed(await _transactions.ainsert(self._connection, self._row(a, k)))
         token = _expected.current.set(self._code)
         try:
-            return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout))
+            return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout, self._waits_for_room))
         finally:
             _expected.current.reset(token)
 
@@ -327,7 +328,7 @@ class Socket(Sockets, Generic[P, R]):
         if transaction is not None:
             other._connection = transaction
         if enqueue_timeout is not None:
-            other._enqueue_timeout = _time.timeout(enqueue_timeout)
+            other._enqueue_timeout, other._waits_for_room = _time.timeout(enqueue_timeout), True
         if not (retries is retry_delay is time_limit is timelimit is no_retry is after_retries is deadline is None):
             other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry, after_retries, deadline)}
         other._options = self._options.copy()

@@ -96,6 +96,13 @@ test('an error after the retries states their limit', async (t) => {
   await assert.rejects(sdk.connect(node.address).socket('m.f').options({ enqueueTimeout: '200ms' }).enqueue(), /within 0.2 s/);
 });
 
+test('a limit that keeps delaying a call causes a warning', async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  const node = await fakeNode(t, ({ items }) => ({ results: [mock.callCount() ? { id: idOf(items[0]) } : { error: { kind: 'EXHAUSTED', reason: 'mailbox is full' } }] }));
+  await sdk.connect(node.address).socket('m.f').options({ enqueueTimeout: '1m' }).enqueue();
+  assert.deepEqual(mock.calls[0].arguments, ['waiting for capacity: mailbox is full']);
+});
+
 test('a full mailbox takes the calls that fit, and does not affect other sockets', async (t) => {
   const stored = [];
   const node = await fakeNode(t, ({ items }) => {
@@ -112,6 +119,17 @@ test('a full mailbox takes the calls that fit, and does not affect other sockets
   const settled = await Promise.allSettled([...[1, 2, 3, 4, 5, 6].map((n) => f.options({ enqueueTimeout: '1s' }).enqueue(n)), other.enqueue()]);
   assert.deepEqual(stored, ['[1]', '[2]', '[3]']);
   assert.deepEqual(settled.map(({ reason }) => reason?.name ?? 'ok'), ['ok', 'ok', 'ok', 'Full', 'Full', 'Full', 'ok']);
+});
+
+test('a full actor fails only its own calls, unless they wait for room', async (t) => {
+  let rejections = 0;
+  const store = (item) => (dataOf(item).includes('["ada"]') && (item.batch || ++rejections < 3) ? { error: { kind: 'EXHAUSTED', actorFull: true } } : { id: idOf(item) });
+  const node = await fakeNode(t, ({ items }) => ({ results: items.map(store) }));
+  const add = sdk.connect(node.address).socket('m.Cart.add');
+  const settled = await Promise.allSettled(['bob', 'ada', 'eve'].map((id) => add.enqueue(id)));
+  assert.deepEqual(settled.map(({ reason }) => reason?.name ?? 'ok'), ['ok', 'Full', 'ok']);
+  await add.options({ enqueueTimeout: '1m' }).enqueue('ada');
+  assert.equal(rejections, 3);
 });
 
 test('one invalid call does not fail the rest of its batch', async (t) => {

@@ -10,7 +10,8 @@ import time
 from collections import deque
 from typing import Callable
 
-from ..errors import FlowError
+from .._transport._client import warn_full
+from ..errors import FlowError, Full
 from ._group import Group
 
 _MAX_UNREAD = 10_000  # errors kept for each owner; further ones are only logged
@@ -54,6 +55,10 @@ class Failures:
                 del self._unread[next(owner for owner in self._unread if owner)]
             self.repeats[target] = group.count + self.repeats.get(target, (0,))[0], group.key, error
         self.log()
+
+    def delayed(self, error: Full) -> None:
+        """Logs that a limit is delaying calls, on another thread."""
+        self._defer(lambda: warn_full(error))
 
     def log(self, *, everything: bool = False) -> None:
         """Logs the failures of each target whose last line is at least a second old, on another thread.

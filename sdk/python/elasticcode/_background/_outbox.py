@@ -28,6 +28,7 @@ _MAX_REQUEST_BYTES = 512 << 10  # a node accepts batches of 768 KiB in its own e
 _SEND_TIMEOUT = 5.0  # seconds that a node may take for a request, plus one for each MiB
 _SPLIT_AFTER = 5.0  # seconds without space for a whole batch, after which its calls are sent one by one
 _GRACE = 0.5  # seconds that an expired call waits for a response, which can prove that a full mailbox rejected it
+WAITS_FOR_ROOM = "waits for room"  # marks a request that is retried while its actor is full; it is not sent
 
 ACTOR_CLASSES: set[str] = set()  # the names of those for which this process has created a handle
 
@@ -52,6 +53,7 @@ class Lane:
         self.last: dict[tuple[int | str | None, str], Group] = {}
         self.moved = 0.0  # when a node last responded without delaying the lane
         self.error: FlowError | None = None  # why the lane is paused
+        self.window = _MAX_ITEMS  # groups in its next request
         self.failing_since = self.resume_at = self.pause = 0.0
 
 
@@ -194,7 +196,8 @@ class Outbox:
                 del self.lanes[name]
             if lane.network is not network or lane.resume_at > now:
                 continue
-            for group in islice((group for group in lane.groups if not group.abandoned), 1 if lane.error else None):
+            lane.window = min(2 * lane.window, _MAX_ITEMS)
+            for group in islice((group for group in lane.groups if not group.abandoned), 1 if lane.error else lane.window):
                 if group.uploading:
                     break
                 if "policy" in group.request and not network._has_policies:
@@ -248,6 +251,9 @@ class Outbox:
                 if isinstance(result, str):
                     lane.network._has_policies |= "policy" in group.request
                     listeners += self._remove(lane, group, result)
+                elif isinstance(result, Full) and result._actor_full and not group.uncertain and WAITS_FOR_ROOM not in group.request:
+                    lane.window, lane.moved = 1, time.monotonic()  # a node skips the rest of a lane after each such call
+                    self._reject(lane, group, result)
                 elif isinstance(result, (Unreachable, Full)):
                     group.uncertain |= isinstance(result, Unreachable)
                     held[lane] = result
@@ -313,6 +319,8 @@ class Outbox:
                 group.seal()
                 group.sending = False
             self._fail(lane, group, _expiry_error(group, limit, error))
+        if lane.groups and isinstance(error, Full) and now - lane.failing_since >= _client.FULL_WARNING_DELAY:
+            self._failures.delayed(error)
         if lane.groups and isinstance(error, Full) and now - lane.failing_since >= _SPLIT_AFTER:
             self._split(lane, lane.groups[0])
 
@@ -368,8 +376,8 @@ def _option_types(request: Mapping[str, Any]) -> tuple[type, ...]:
 
 
 def _may_concern_one_call(group: Group, error: FlowError) -> bool:
-    """Reports whether one call may have caused a batch's rejection, with its arguments or with a missing or forbidden blob."""
-    return isinstance(error, Refused) or any('"$flow.blob"' in text for text in group.data)
+    """Reports whether one call may have caused a batch's rejection, with its arguments, its actor, or a missing or forbidden blob."""
+    return isinstance(error, Refused) or error._actor_full or any('"$flow.blob"' in text for text in group.data)
 
 
 def _expiry_error(group: Group, limit: float, cause: FlowError | None) -> FlowError:
@@ -393,6 +401,7 @@ def fields_of(request: Mapping[str, Any], key: str, data: str | list[str] | None
     fields = {**request, "id": key}
     fields.pop("key", None)
     fields.pop(UPLOADS, None)
+    fields.pop(WAITS_FOR_ROOM, None)
     fields.pop("tracestate", None)
     if "policy" in fields:
         fields["policy"] = _policy.to_api(fields["policy"])

@@ -16,7 +16,7 @@ from .. import _tagging, _worker
 from .._background import _mux
 from .._background._group import Group
 from .._background._loop import as_flow_error
-from .._background._outbox import Lane, fields_of, size_of, trace_of
+from .._background._outbox import WAITS_FOR_ROOM, Lane, fields_of, size_of, trace_of
 from .._durable import _scope
 from .._transport import _client, _expected, _keywords, _policy
 from .._transport._client import Here, Network, Request
@@ -103,13 +103,15 @@ def submit_all(request: dict[str, Any], data: list[str]) -> list[Result[Any]]:
     return results
 
 
-def enqueue(request: dict[str, Any], data: str | None, timeout: float) -> Result[Any]:
+def enqueue(request: dict[str, Any], data: str | None, timeout: float, waits_for_room: bool = False) -> Result[Any]:
     """Sends a call or a workflow from this thread, and returns once it is durable."""
     if (transaction := _scope.current.get()) is not None:
         return _children.submit(transaction, request, data)
     network, (parent, _) = _client.current(), _add_context(request)
     if isinstance(network, Here):
         return _run_here(network, request, data)
+    if waits_for_room:
+        request[WAITS_FOR_ROOM] = True
     return _enqueue(network, request, data, parent, timeout)
 
 
@@ -136,25 +138,29 @@ def _enqueue_expected(network: Network, request: Mapping[str, Any], data: str | 
 def _send(request: Mapping[str, Any], key: str, data: str | None, build: Callable[[dict[str, Any]], Request]) -> dict[str, Any]:
     """Sends one call from this thread. If the network is too old for its policy, it sends a wrapper instead."""
     try:
-        return build(fields_of(request, key, data)).run()
+        sent = build(fields_of(request, key, data))
+        sent.waits_for_room = WAITS_FOR_ROOM in request
+        return sent.run()
     except FlowError as error:
         if "policy" not in request or not _policy.is_unsupported(error):
             raise
     return build(fields_of(_policy.fall_back(request, data), key, None)).run()
 
 
-async def aenqueue(request: dict[str, Any], data: str | None, timeout: float) -> Result[Any]:
+async def aenqueue(request: dict[str, Any], data: str | None, timeout: float, waits_for_room: bool = False) -> Result[Any]:
     """Like enqueue(), but the call goes through the outbox, where concurrent calls share requests."""
     if (transaction := _scope.current.get()) is not None:
         return _children.submit(transaction, request, data)
     if uploads := request.pop(UPLOADS, None):
         try:
             request, data = await asyncio.to_thread(uploads.complete, _client.current(), request, data)
-            return await aenqueue(request, data, timeout)
+            return await aenqueue(request, data, timeout, waits_for_room)
         finally:
             _mux.current().call_back(uploads.delete)
     if isinstance(_client.current(), Here):
         return enqueue(request, data, timeout)
+    if waits_for_room:
+        request[WAITS_FOR_ROOM] = True
     mux = _mux.current()
     group, accepted = _queue_awaited(request, data, timeout), mux.future()
     try:

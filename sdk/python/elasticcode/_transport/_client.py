@@ -23,6 +23,8 @@ from ._http import READ_SIZE, Response, Route
 RETRY_TIMEOUT = 30.0  # seconds for which a failing request is retried
 POLL_TIMEOUT = 20.0  # seconds that a node waits for a call's end before it responds
 _RESPONSE_TIMEOUT = 10.0  # seconds that a response may take beyond the node's own wait
+FULL_WARNING_DELAY = 1.0  # seconds for which a limit delays a call before that is logged
+_FULL_WARNING_INTERVAL = 10.0
 _CONNECT_TIMEOUT = 5.0
 _MIN_TIMEOUT = 0.001  # a socket refuses a negative timeout, and does not block with zero
 _SMALL_BODY = 64 << 10  # a request up to this size takes no noticeable time to transfer
@@ -212,6 +214,7 @@ class Request:
         self._body = _encode(fields).encode("utf-8", "surrogatepass")
         self._index = network._preferred
         self.endpoint, self._path = network._endpoint(self._index), "/flow.v1." + method
+        self.waits_for_room = False  # it is retried while its actor is full
         self._failures = self._redirects = 0
         self._until, self._pause, self._retry_after = deadline, 0.01, 0.0
         self._error: FlowError | None = None  # the most informative failure so far
@@ -234,11 +237,15 @@ class Request:
 
     def run(self) -> dict[str, Any]:
         """Sends the request on this thread, and returns the response."""
+        paused = 0.0
         while True:
             outcome = self._attempt()
             if isinstance(outcome, dict):
                 return outcome
+            if paused >= FULL_WARNING_DELAY and isinstance(self._error, Full):
+                warn_full(self._error)
             if outcome:
+                paused += outcome
                 with _worker.lent_cpu(blocks=True):
                     time.sleep(outcome)
 
@@ -321,6 +328,8 @@ class Request:
             if answer["code"] == "deadline_exceeded" and self._wait:  # the node needs longer, for example for a large result
                 self._set_wait(max(self._wait, POLL_TIMEOUT))
             return self._retry(Unreachable(str(error)), error._retry_after, from_node=True)
+        if error._actor_full and not (self.waits_for_room or self.uncertain):
+            raise error
         if isinstance(error, Full) and (creates or retry_after):
             return self._retry(error, error._retry_after or retry_after, from_node=True)
         raise error
@@ -407,7 +416,22 @@ def refusal(answer: Mapping[str, Any]) -> FlowError:
     message = _FLAG.sub(lambda flag: _IN_PYTHON[flag[1]], message)
     error = _KINDS.get(info.get("kind", ""), Refused)(message)
     error._kind, error._retry_after = info.get("kind", ""), int(info.get("retryAfter", 0)) / 1000
+    error._actor_full = bool(info.get("actorFull"))
     return error
+
+
+_next_full_warning = 0.0
+
+
+def warn_full(error: Full) -> None:
+    """Logs why calls are being retried, unless it has done so recently. The I/O thread must not call it."""
+    global _next_full_warning
+    if (now := time.monotonic()) >= _next_full_warning:
+        import logging  # slow to import
+
+        _next_full_warning = now + _FULL_WARNING_INTERVAL
+        with contextlib.suppress(Exception):  # a log handler must not fail the call
+            logging.getLogger("elasticcode").warning("waiting for capacity: %s", error)
 
 
 def item_error(network: Network, info: Mapping[str, Any]) -> FlowError:
