@@ -76,7 +76,7 @@ exports.Cart = class Cart {
   disown() { this.owner = undefined; thisCall().remind("add", null) }
   map() { this.items.seen = new Map() }
   huge() { this.items.text = "x".repeat(256 << 10) }
-  flood() { for (let i = 0; i < 257; i++) call("mail.send") }
+  flood() { for (let i = 0; i < 4097; i++) call("mail.send") }
   async waits() { await call("mail.send") }
   tagged() { call({socket: "mail.send", tags: {order: 7}}); actor("shop.Stock", 7, {retries: 2, at: new Date(5), tags: {order: 8}}).hold(2) }
   clear() { thisCall().deleteState() }
@@ -107,7 +107,7 @@ exports.Cart = class Cart {
 		{readonly, "order", "", nil, `BAD_RESULT read_only: Cart.order: the method is @readonly, but it submitted a call`},
 		{plain, "map", "", nil, `BAD_RESULT bad_result: Cart.map: this.items.seen is of type Map, which JSON cannot restore…`},
 		{plain, "huge", "", nil, `BAD_RESULT bad_result: Cart.huge: state is too large…`},
-		{plain, "flood", "", nil, `BAD_RESULT bad_result: Cart.flood: the method submitted 257 calls (limit 256)…`},
+		{plain, "flood", "", nil, `BAD_RESULT bad_result: Cart.flood: the method submitted 4097 calls (limit 4096)…`},
 		{plain, "waits", "", nil, `EXCEPTION TypeError: an actor method cannot await or return a call…`},
 		{plain, "clear", "", nil, `OK null deleted`},
 		{plain, "gone", "", nil, `EXCEPTION ReferenceError: module functions has no method Cart.gone…`},

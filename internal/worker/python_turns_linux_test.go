@@ -339,7 +339,7 @@ class Basket:
         self.tags = {"a"}
 
     def flood(self):
-        for i in range(257):
+        for i in range(4097):
             Socket("a.b").submit(i)
 
     def wait(self):
@@ -388,7 +388,7 @@ func TestPythonActors(t *testing.T) {
 	for want, done := range map[string]*Done{
 		"bad_result: Cart.grow: state is too large":                                  call("grow", ada, "262144"),
 		`bad_result: Cart.tag: state["tags"] is of type set`:                         call("tag", ada),
-		"bad_result: Cart.flood: the method submitted 257 calls":                     call("flood", ada),
+		"bad_result: Cart.flood: the method submitted 4097 calls (limit 4096)":       call("flood", ada),
 		"read_only: Cart.cheat: the method is @readonly, but it submitted a call":    call("cheat", ada, "true"),
 		"read_only: Cart.cheat: the method is @readonly, but it changed the actor's": call("cheat", ada, "false"),
 		"make the method @durable":                                                   call("wait", ada),

@@ -32,6 +32,8 @@ func MailboxStatus(m *messages.Mailbox) string {
 	switch {
 	case m.Paused:
 		return "paused"
+	case m.Stalled != "":
+		return "stalled: " + m.Stalled
 	case m.Cause == "" && m.CachedUntil != 0:
 		return "result is cached"
 	}
@@ -39,11 +41,19 @@ func MailboxStatus(m *messages.Mailbox) string {
 }
 
 func MailboxDocument(m *messages.Mailbox) document.Object {
-	return document.Object{
+	return WithStall(m.Stalled, document.Object{
 		{Name: "key", Value: m.Key}, {Name: "waiting", Value: m.Waiting}, {Name: "running", Value: m.Running},
 		{Name: "next", Value: document.OrNull(m.Next)}, {Name: "since", Value: document.OrNull(Clock(m.Since))}, {Name: "cause", Value: document.OrNull(m.Cause)},
 		{Name: "until", Value: document.OrNull(Clock(m.Until))}, {Name: "holders", Value: append([]string{}, m.Holders...)},
 		{Name: "concurrency", Value: m.Concurrency}, {Name: "rate", Value: document.OrNull(m.Rate)}, {Name: "paused", Value: m.Paused},
 		{Name: "overridden", Value: m.Overridden}, {Name: "cached_until", Value: document.OrNull(Clock(m.CachedUntil))},
+	})
+}
+
+// WithStall adds the reason of a stall to a document, unless it is empty.
+func WithStall(reason string, d document.Object) document.Object {
+	if reason == "" {
+		return d
 	}
+	return append(d, document.Object{{Name: "stalled", Value: reason}}...)
 }

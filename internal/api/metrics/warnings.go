@@ -22,8 +22,8 @@ const (
 )
 
 // warningOrder lists the kinds of warnings in the order of a report.
-var warningOrder = []string{messages.WarningNodeLoss, messages.WarningBlocked, messages.WarningRetrying, messages.WarningStalled, messages.WarningPaused, messages.WarningExpected,
-	messages.WarningSnoozing}
+var warningOrder = []string{messages.WarningNodeLoss, messages.WarningNoMethod, messages.WarningNoVersion, messages.WarningBlocked, messages.WarningRetrying,
+	messages.WarningStalled, messages.WarningPaused, messages.WarningExpected, messages.WarningSnoozing}
 
 func compareWarnings(a, b *messages.SocketWarning) int {
 	return cmp.Or(slices.Index(warningOrder, a.Kind)-slices.Index(warningOrder, b.Kind), cmp.Compare(a.Socket, b.Socket))
@@ -44,7 +44,14 @@ func warningsOf(socket *messages.Object, a *messages.SocketActivity) (all []*mes
 	if a.Retrying > 0 && a.FailedAttempts >= failedAttempts {
 		add(messages.WarningRetrying, "%d attempts in a row have failed, and %s will be retried", a.FailedAttempts, rpc.Count(a.Retrying, "call"))
 	}
-	if a.Stalled > 0 {
+	if len(a.StrandedCall) > 0 {
+		id := messages.CallIDFrom(a.StrandedCall).String()
+		add(messages.WarningNoVersion, "call %s blocks its actor, because the current code lacks this method and no node runs %s", id, cmp.Or(a.StrandedVersion, "a version that has it"))
+		all[len(all)-1].Call = id
+	}
+	if a.MethodMissing {
+		add(messages.WarningNoMethod, "%s cannot run, because the current code lacks this method", rpc.Count(a.Stalled, "stalled call"))
+	} else if a.Stalled > 0 {
 		add(messages.WarningStalled, "%s cannot continue", rpc.Count(a.Stalled, "stalled call"))
 	}
 	if socket.GetSocket().GetCallsPaused() && a.Queued > 0 {

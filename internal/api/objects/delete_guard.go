@@ -39,8 +39,12 @@ func (o *Service) refuseNonEmpty(ctx context.Context, op string, object *message
 	if err != nil || held == 0 {
 		return err
 	}
+	hint := "wait for them to complete, or use --force to cancel them"
+	if object.GetSocket().GetKind().Method() {
+		hint = "reminders and stalled calls count too; " + hint
+	}
 	return messages.Errorf(messages.Conflict, op, subjectOf(object.Kind, object.Name), "cannot delete while %s %s not completed", rpc.Count(held, "call"), have(held)).
-		WithHint("wait for them to complete, or use --force to cancel them")
+		WithHint("%s", hint)
 }
 
 // refuseStranding refuses to delete a plug for whose sake messages wait at a gate.

@@ -28,8 +28,13 @@ func (o *Service) ReviewManifest(ctx context.Context, review Review) error {
 		verdict.Retired = append(verdict.Retired, f.Name)
 	}
 	if !review.Staged.Force {
+		kept, err := o.keptFromPruning(ctx, review.Processor, functions)
+		if err != nil {
+			return err
+		}
+		verdict.Retired = append(verdict.Retired, kept...)
 		var refusal *messages.Error
-		err := o.withForcedLoss(ctx, o.refuseStateLoss(ctx, "update", review.Processor, functions), review.Processor, slices.Concat(functions, retired))
+		err = o.withForcedLoss(ctx, o.refuseStateLoss(ctx, "update", review.Processor, functions), review.Processor, slices.Concat(functions, retired))
 		if errors.Is(err, messages.Conflict) && errors.As(err, &refusal) {
 			verdict.Refusal = refusal.Info()
 		} else if err != nil {

@@ -23,6 +23,11 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 			return refusal
 		}
 	}
+	if adds(command, (*messages.Processor).GetMixedMethods) {
+		if refusal := model.KnowsMixedMethods(o.cluster.Level(), "add processor", ""); refusal != nil {
+			return refusal
+		}
+	}
 	if err := o.checkStallsSupported(ctx, command); err != nil {
 		return err
 	}

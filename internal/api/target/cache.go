@@ -97,6 +97,10 @@ func (s *Cache) FindLatest(ctx context.Context, op, name string) (found *Socket,
 	defer cancel()
 	err = s.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
 		if found = Read(view, name); found == nil {
+			if model.NeedsMixedMethods(view, name) {
+				return messages.Errorf(messages.NotFound, op, "socket "+name, "no such socket").
+					WithHint("only a version that is not current yet has this method; to call it during a rollout, run: flowcli update processor NAME --mixed-methods")
+			}
 			return backend.NotFound(view, op, messages.Kind_KIND_SOCKET, name)
 		}
 		return nil
@@ -184,7 +188,8 @@ func readFunction(view kv.View, socket *messages.Object) (f function) {
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 	task, ok := model.TaskOf(view, socket)
 	f.retired, f.edition = task.GetTask().GetRetired(), task.GetTask().GetEdition()
-	f.mayReturn = processor.GetProcessor().RunsExternally() && !processor.GetProcessor().RolledBack
+	f.mayReturn = processor.GetProcessor().RunsExternally() &&
+		(!processor.GetProcessor().RolledBack || f.retired && model.IsArrivingMethod(view, processor, task.GetTask().GetFunction()))
 	if task.GetTask().GetKind().Method() {
 		class, _ := messages.SplitMethod(task.GetTask().GetFunction())
 		f.class = socket.GetSocket().GetProcessor() + "/" + class

@@ -319,6 +319,9 @@ func (c *change) removePrunedTask(socket *messages.Socket) {
 		c.removeTask(task)
 		c.dropDeclarations(processor.Id, task.GetTask().Function)
 		c.removeEmptyClass(processor, task.GetTask())
+		if stallsRemovedMethods(c, processor.GetProcessor()) {
+			c.configureProcessor(processor)
+		}
 	}
 }
 

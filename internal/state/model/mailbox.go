@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -48,6 +50,10 @@ func (c *change) checkMailbox(op string, o *messages.Object) *messages.Error {
 	}
 	if s.RunAhead && !s.Kind.Method() && knowsRunAhead(c) {
 		return messages.Errorf(messages.Invalid, op, o.Name, "run_ahead applies only to the methods of an actor")
+	}
+	if s.Kind.Method() && s.MaxWaiting != 0 && !tracksMethods(c) { // older replicas refuse it as they refuse ordered
+		s = proto.CloneOf(s)
+		s.Ordered = true
 	}
 	return cmp.Or(s.CheckKeySettings(op, o.Name), checkSocketLimit(c, op, o))
 }
@@ -109,6 +115,9 @@ func configureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSoc
 	switch {
 	case s.Kind.Method():
 		m.Expire, m.RunAhead = s.Expire, s.RunAhead && knowsRunAhead(view)
+		if tracksMethods(view) {
+			m.MaxWaiting = s.MaxWaiting
+		}
 	case s.Keyed():
 		m.Keys = keyRules(view, s)
 	case s.Ordered && s.Kind.Durable(): // a permit lasts across suspensions

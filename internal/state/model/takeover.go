@@ -57,6 +57,7 @@ func (c *change) chooseVersion(o *messages.Object) (waits bool) {
 		}
 		s.Missing = missingFunctions(c, o.Id)
 	}
+	routeMethods(c, s)
 	return s.VacantSince != 0 && s.successor(true) != nil
 }
 

@@ -258,6 +258,9 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 				return refusal
 			}
 		}
+		if slices.Contains(m.Fields, mixedMethodsField) && !tracksMethods(c) {
+			return KnowsMixedMethods(FeatureLevel(c), op, o.Name)
+		}
 		if slices.Contains(m.Fields, waitForCodeField) {
 			if refusal := cmp.Or(KnowsWaitForCode(c, op, o.Name), c.checkWaitForCode(op, o)); refusal != nil {
 				return refusal

@@ -107,4 +107,5 @@ func addVersions(view kv.View, o *messages.Object, to *messages.ConfigureProcess
 	if o.GetProcessor().RunsExternally() {
 		to.Missing, to.Routing = stored.Missing, storedRouting(view, o.Id)
 	}
+	addMissingMethods(view, o, stored, to)
 }

@@ -143,7 +143,11 @@ func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *m
 	c.save(node)
 	c.saveVersions(s)
 	c.configureProcessor(o)
-	c.placeAfterJoin(node)
+	if o.GetProcessor().MixedMethods && tracksMethods(c) && v == nil {
+		c.place() // the node's new methods need their sockets before it is ready
+	} else {
+		c.placeAfterJoin(node)
+	}
 	return nil
 }
 

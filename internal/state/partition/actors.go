@@ -32,7 +32,7 @@ func Actors(view kv.View, group messages.GroupID, q *messages.ActorsQuery) (*mes
 		info := describeActor(view, group, class, id, actor.Load(view, id), true)
 		for _, r := range actor.Reminders(view, id) {
 			rec := call.At(view, call.Place{Seq: r.Seq})
-			info.Reminders = append(info.Reminders, &messages.ReminderInfo{Method: r.Method, Call: rec.ID().String(), Due: max(rec.NotBefore, rec.Received), Every: r.Every})
+			info.Reminders = append(info.Reminders, &messages.ReminderInfo{Method: r.Method, Call: rec.ID().String(), Due: max(rec.NotBefore, rec.Received), Every: r.Every, Stalled: rec.Stalled})
 		}
 		page.Actors = append(page.Actors, info)
 		return page, nil

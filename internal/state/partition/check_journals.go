@@ -166,8 +166,13 @@ func (c *check) stalls() {
 	var seqs []uint64
 	bySocket := map[string]int64{}
 	for _, rec := range c.list {
+		if rec.MethodMissing {
+			held := rec.Held == messages.Hold_HOLD_STALLED && !rec.Permit
+			c.that(rec.State == messages.CallState_QUEUED && rec.Stalled != "" && rec.LastError != nil && held == rec.Reminder,
+				"call %s waits for its method, but is not stalled in the right place", rec.ID())
+		}
 		if rec.Stalled != "" {
-			c.that(rec.Kind.Durable() || rec.Held == messages.Hold_HOLD_STALLED && rec.LastError != nil && rec.Permit == rec.Keyed(),
+			c.that(rec.Kind.Durable() || rec.MethodMissing || rec.Held == messages.Hold_HOLD_STALLED && rec.LastError != nil && rec.Permit == rec.Keyed(),
 				"call %s is stalled, but lacks its hold, its error or its key", rec.ID())
 			seqs = append(seqs, rec.Seq)
 			bySocket[rec.Socket]++

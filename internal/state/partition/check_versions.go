@@ -67,7 +67,7 @@ func (c *check) mustDispatch(p *processor.Processor) bool {
 	for _, number := range p.Turns.Sockets() {
 		k := c.socketByNumber(number)
 		route := p.Route(k.Config)
-		blocked := route == nil && (p.Lacks(k.Config.Function) || !p.Credits.Free(k.Config.Alone))
+		blocked := route == nil && (p.Lacks(k.Config.Function) || p.IsAbsent(k.Config.Function) || !p.Credits.Free(k.Config.Alone))
 		for _, rec := range c.list {
 			if rec.Socket != k.ID || !rec.Waits() {
 				continue

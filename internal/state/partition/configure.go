@@ -29,6 +29,7 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 		processor.DropCounts(ctx.Tx, p.ID)
 	}
 	calls.WatchWithdrawn(ctx, p.Config, c)
+	calls.WatchMethods(ctx, p, c)
 	durable.WatchVersions(ctx, p, c)
 	p.Config, p.Leaving = c, false
 	p.SaveConfig(ctx.Tx)

@@ -71,6 +71,9 @@ func describeKey(view kv.View, key *keyed.Key, rules *messages.KeyRules) *messag
 	for _, seq := range key.Holders {
 		m.Holders = append(m.Holders, idAt(view, seq))
 	}
+	if rec := stalledBlocker(view, key); rec != nil {
+		m.Stalled = rec.Stalled
+	}
 	if key.Waiting > 0 {
 		next := call.At(view, call.Place{Seq: key.Next.Seq})
 		m.Next, m.Since = next.ID().String(), next.Received
@@ -123,6 +126,11 @@ func (w *waits) keyBlocks(k *socket.Socket, rec *call.Record, why *messages.Expl
 		subject = "the socket"
 	}
 	switch why.Until = until; reason {
+	case "":
+		if first := stalledBlocker(w.view, key); first != nil && first.MethodMissing {
+			reason, why.Behind = keyed.AtLimit, first.ID().String()
+			because(why, reason, "%s is blocked by call %s of the missing method %s", subject, why.Behind, first.Name)
+		}
 	case keyed.Paused:
 		because(why, reason, "%s is paused", subject)
 	case keyed.Resting:

@@ -134,7 +134,8 @@ func Activity(view kv.View, q *messages.ActivityQuery, now int64) (all []*messag
 			a.Failed += int64(row.Failed + row.Expired)
 		}
 		addProblems(view, k, a, now)
-		if a.Queued+a.Running+a.Completed+a.Retrying+a.Stalled+int64(a.Snoozes) == 0 && !a.LastFailed {
+		addMissingMethod(view, k, a)
+		if a.Queued+a.Running+a.Completed+a.Retrying+a.Stalled+int64(a.Snoozes) == 0 && !a.LastFailed && a.StrandedCall == nil {
 			continue
 		}
 		a.Socket, a.OldestWait = socket.ID(view, k.Number), oldestWait(view, k, now)

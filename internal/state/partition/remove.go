@@ -70,6 +70,7 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 			slots.Reclaim(ctx, l, storedtext.ProcessorRemoved.At(ctx.Partition.Level))
 			again = true
 		}
+		calls.WatchMethods(ctx, p, nil)
 		p.Config, p.Leaving = nil, false
 		calls.RemoveClasses(ctx, p.ID)
 		limits.RemoveAll(ctx, p.ID)

@@ -59,7 +59,7 @@ func (w *waits) nameStall(rec *call.Record, why *messages.Explanation) {
 	}
 	for _, id := range ids {
 		if place, ok := call.Find(w.view, id); ok {
-			if other := call.At(w.view, place); calls.IsStalled(other) {
+			if other := call.At(w.view, place); calls.IsStalled(other) || other.MethodMissing {
 				why.Behind = id.String()
 				why.Text += fmt.Sprintf("; call %s has stalled: %s", id, other.Stalled)
 				return

@@ -123,6 +123,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return limits.SweepKeys(ctx, t, budget)
 	case timer.LimitCalls:
 		return calls.RequeueLimited(ctx, t, budget)
+	case timer.MissingMethod:
+		return calls.SweepMethod(ctx, t, budget)
 	case timer.Followers:
 		return calls.EndFollowers(ctx, t, budget)
 	case timer.ForceSteps:

@@ -121,6 +121,9 @@ func (w *waits) workflow(rec *call.Record) *messages.Explanation {
 func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation {
 	p := w.processor(k.Config.Processor)
 	why := &messages.Explanation{Since: waitsSince(rec)}
+	if rec.MethodMissing {
+		return because(why, Stalled, "stalled: %s", rec.Stalled)
+	}
 	if k.Config.Processor == "" {
 		return because(why, NoWorker, "the partition has not received the socket's configuration yet")
 	}

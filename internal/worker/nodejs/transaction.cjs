@@ -9,7 +9,8 @@ const { BadResult } = require('elasticcode/lib/values.cjs');
 const { warnLater } = require('./inspection.cjs');
 
 // These limits are those of package messages.
-const MAX_REQUESTS = 256; // of a turn or a plain method
+const MAX_REQUESTS = 256; // of a turn
+const MAX_METHOD_REQUESTS = 4096;
 const MAX_VALUE = 64 << 20;
 
 const ENDED = 'cannot change the actor: the method has already ended; await the code that makes this change, and wrap a queued callback with bindCall()';
@@ -171,7 +172,7 @@ class Transaction {
     const members = this.actorChanges(state);
     if (readonly && (members.length || requests.length))
       throw new ReadOnly(`the method is @readonly, but it ${requests.length ? 'submitted a call' : this.reminders.size ? 'set a reminder' : this.writes?.notifications.length ? 'sent a notification' : "changed the actor's state"}`);
-    if (requests.length > MAX_REQUESTS) throw new BadResult(`the method submitted ${requests.length} calls (limit ${MAX_REQUESTS}); submit the calls together as one workflow, or make the method durable`);
+    if (requests.length > MAX_METHOD_REQUESTS) throw new BadResult(`the method submitted ${requests.length} calls (limit ${MAX_METHOD_REQUESTS}); submit the calls together as one workflow, or make the method durable`);
     const size = requests.reduce((sum, request) => sum + sizeOf(request), 0);
     if (size > MAX_VALUE) throw new BadResult(`the arguments of the submitted calls are too large: ${size} bytes of JSON (limit ${MAX_VALUE})`);
     if (requests.length) members.push(`"requests":[${requests.map((request, i) => requestJSON(request, { number: i + 1 }))}]`);

@@ -6,6 +6,8 @@ const (
 	maxAwaits   = 256
 	maxWaits    = 32
 	maxItems    = 4096 // also of a method's map writes and notifications
+
+	maxMethodRequests = 4096 // replaces maxRequests for a method that is not durable
 )
 
 // changes is the changes frame of the worker protocol.

@@ -139,10 +139,10 @@ func (a app) describe(f *function) object {
 
 func (a app) settings(f *function) (settings []object) {
 	options := slices.Clone(joinNoRetry(f.options))
-	if f.state != nil { // the expiry belongs to the class
+	if f.state != nil { // these settings belong to the class
 		for _, name := range slices.Sorted(maps.Keys(a)) {
 			for _, o := range a[name].options {
-				if o.name == "expire" && name != f.name && classOf(name) == classOf(f.name) {
+				if (o.name == "expire" || o.name == "max_waiting") && name != f.name && classOf(name) == classOf(f.name) {
 					options = slices.Insert(options, 0, o)
 				}
 			}

@@ -122,8 +122,8 @@ func (tx *Tx) commit() error {
 	switch {
 	case tx.attempt.context.Kind == kindReadOnly && (tx.actor.hasChanged() || len(requests) > 0):
 		return rejectf(errReadOnly, "the method is read-only, but it changed the actor or submitted a call")
-	case len(requests) > maxRequests || size > maxValue:
-		return rejectf(ErrBadResult, "the method submitted %d calls with %d bytes (limit %d with %d bytes); a durable method can submit more", len(requests), size, maxRequests, maxValue)
+	case len(requests) > maxMethodRequests || size > maxValue:
+		return rejectf(ErrBadResult, "the method submitted %d calls with %d bytes (limit %d with %d bytes); a durable method can submit more", len(requests), size, maxMethodRequests, maxValue)
 	}
 	return nil
 }

@@ -15,14 +15,13 @@ import (
 	"github.com/elasticcode/flow/sdk/go/flow"
 )
 
-func TestThreeCopiesCountExactlyThroughKillsAndARollingDeploy(t *testing.T) {
-	t.Parallel()
+// threeCopies starts a network of three programs with the release v1.
+func threeCopies(t *testing.T, base programConfig) (configs [3]programConfig, programs [3]program, addresses []string) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(0, os.WriteFile(secret, []byte(strings.Repeat("5e", 32)), 0o600))
-	var configs [3]programConfig
-	var programs [3]program
-	var addresses, gossip []string
+	var gossip []string
 	for i := range configs {
+		configs[i] = base
 		configs[i].Config = serverConfig(t)
 		addresses, gossip = append(addresses, address(configs[i].Port)), append(gossip, address(configs[i].Port+2))
 	}
@@ -39,6 +38,13 @@ func TestThreeCopiesCountExactlyThroughKillsAndARollingDeploy(t *testing.T) {
 		info, _ := servers.Network(t.Context())
 		return info.GetLossesTolerated() == 1
 	})
+	return configs, programs, addresses
+}
+
+func TestThreeCopiesCountExactlyThroughKillsAndARollingDeploy(t *testing.T) {
+	t.Parallel()
+	configs, programs, addresses := threeCopies(t, programConfig{})
+	servers := admin(t, addresses...)
 
 	var mu sync.Mutex
 	var totals []int

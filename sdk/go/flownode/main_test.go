@@ -54,6 +54,7 @@ const configVariable = "TEST_NODE_CONFIG"
 type programConfig struct {
 	flownode.Config
 	IgnoresSignals bool
+	Carts          bool // the program is runCarts
 }
 
 func TestMain(m *testing.M) {
@@ -90,6 +91,10 @@ func runProgram(text string) {
 	ctx := context.Background()
 	if !c.IgnoresSignals {
 		ctx, _ = signal.NotifyContext(ctx, syscall.SIGTERM)
+	}
+	if c.Carts {
+		runCarts(ctx, c.Config)
+		return
 	}
 	n, err := flownode.Start(ctx, c.Config, handlers()...)
 	if err == nil {

@@ -11,7 +11,27 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from deployment import Deployment
 
-from elasticcode import Actor, NotFound, Socket, actor
+from elasticcode import Actor, Full, NotFound, Socket, actor
+
+BILLING = """from elasticcode import Actor, actor, durable, this_call
+
+@durable
+async def renew():
+    return await Actor("billing.Account", "bob").bill.submit()
+
+@actor(max_waiting=1)
+class Account:
+    def subscribe(self):
+        self.plan = "monthly"
+        this_call().remind("bill", every="30d")
+
+    def ping(self):
+        return "pong"
+"""
+BILL = """
+    def bill(self):
+        return "billed"
+"""
 
 BASE = """from elasticcode import readonly
 
@@ -215,6 +235,27 @@ class Failures(Project):
         self.assertRegex(self.flowcli("spawn", fails=True), "pinned.flow, pinned.step.*--prune")
         self.assertEqual(Socket("pinned.other")(), 1)
         self.assertEqual(self.flowcli("spawn", "--prune").split(), ["pinned.new", "pinned.other"])
+
+    def test_a_pruned_method_keeps_its_reminders_and_its_durable_callers(self):
+        self.commit({**table("billing"), "billing.py": BILLING + BILL})
+        self.flowcli("spawn", "-w", "1", "--after-retries", "stall")
+        ada, bob = Actor("billing.Account", "ada"), Actor("billing.Account", "bob")
+        ada.subscribe()
+        self.commit({"billing.py": BILLING})
+        self.assertIn("--prune", self.flowcli("spawn", fails=True))
+        self.flowcli("spawn", "--prune")
+        renewal = Socket("billing.renew").enqueue()
+        self.until(lambda: "no_method" in self.flowcli("status"))
+        self.assertRaisesRegex(Full, '"bob" is full', bob.ping)
+        self.assertEqual(ada.ping(), "pong")
+
+        self.commit({"billing.py": BILLING + BILL})
+        self.flowcli("spawn")
+        self.assertEqual(renewal.get(120), "billed")
+        self.assertEqual(len(self.json("actor", "show", "billing.Account", "ada")["reminders"]), 1)
+        self.commit({"billing.py": BILLING})
+        self.flowcli("spawn", "--prune", "--force")
+        self.until(lambda: not self.json("actor", "show", "billing.Account", "ada")["reminders"])
 
     def test_a_removed_class_with_state_needs_force(self):
         with_class = {"stateful.py": tasks("f") + COUNTER % ""}

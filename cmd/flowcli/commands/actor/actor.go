@@ -351,7 +351,11 @@ func showActor(c *cli.CLI, class string, a *messages.ActorInfo) error {
 	}
 	reminders := table.Table{Header: []string{"Method", "Due", "Every", "ID"}}
 	for _, r := range a.Reminders {
-		reminders.Rows = append(reminders.Rows, []string{r.Method, view.Clock(r.Due), view.MillisText(r.Every), r.Call})
+		due := view.Clock(r.Due)
+		if r.Stalled != "" {
+			due = "stalled: " + r.Stalled
+		}
+		reminders.Rows = append(reminders.Rows, []string{r.Method, due, view.MillisText(r.Every), r.Call})
 	}
 	return c.WriteSection("Reminders", reminders)
 }
@@ -363,8 +367,8 @@ func actorDocument(class string, a *messages.ActorInfo) document.Object {
 	}
 	reminders := []document.Object{}
 	for _, r := range a.Reminders {
-		reminders = append(reminders, document.Object{{Name: "method", Value: r.Method}, {Name: "call", Value: r.Call},
-			{Name: "due", Value: view.Clock(r.Due)}, {Name: "every", Value: r.Every}})
+		reminders = append(reminders, view.WithStall(r.Stalled, document.Object{{Name: "method", Value: r.Method}, {Name: "call", Value: r.Call},
+			{Name: "due", Value: view.Clock(r.Due)}, {Name: "every", Value: r.Every}}))
 	}
 	return document.Object{
 		{Name: "class", Value: class}, {Name: "actor_id", Value: a.ActorId}, {Name: "state", Value: json.RawMessage(cmp.Or(a.State, "null"))},

@@ -24,7 +24,7 @@ func newTaskResolve(c *cli.CLI) *cobra.Command {
 matching stalled calls, and prints their IDs.
 
 --result finishes one call. The value is not checked against the function's declared type.
-A method cannot be given a result, and a durable call cannot be resolved.`,
+A method cannot be given a result, and a durable call that has started cannot be resolved.`,
 		Example: `flowcli call resolve 0193a1b2-c3d4-7001-8f00-0123456789ab --result '"paid by hand"'
 flowcli call resolve --fail -s shop.charge --type ConnectionError --yes`,
 		Annotations: map[string]string{calls.OnlyStalled: "true"},
@@ -72,7 +72,7 @@ func failMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *calls.
 	var stalled []*messages.CallInfo
 	err := calls.ForEachMatch(cmd.Context(), c, net, wanted, func(page []*messages.CallInfo) error {
 		for _, call := range page {
-			if call.Kind.Durable() {
+			if call.Kind.Durable() && call.Attempts > 0 {
 				c.Notef("skipped call %s, because a durable call cannot be resolved", call.Id)
 			} else {
 				stalled = append(stalled, &messages.CallInfo{Id: call.Id})

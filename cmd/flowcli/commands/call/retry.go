@@ -69,6 +69,10 @@ func retryOneStalled(c *cli.CLI, cmd *cobra.Command, args []string) error {
 	case results[0].Error != nil:
 		return results[0].Error.Err()
 	case !results[0].Retried:
+		if call, err := net.GetCall(cmd.Context(), id, false); err == nil && call.LastError.GetType() == messages.FailureNoMethod {
+			return messages.Errorf(messages.Conflict, "retry", "call "+id, "%s", call.LastError.Message).
+				WithHint("deploy the method again, or run: flowcli call resolve %s --fail", id)
+		}
 		return messages.Errorf(messages.Conflict, "retry", "call "+id, "the call is not stalled").WithHint("to see what it waits for, run: flowcli explain %s", id)
 	}
 	_, err = fmt.Fprintln(c.Out, id)

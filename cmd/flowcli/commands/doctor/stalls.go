@@ -16,6 +16,9 @@ func examineStalled(ctx context.Context, net *client.Client) (findings []Finding
 	durable, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}) // other checks report errors
 	all, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Stalled: true, Rows: int32(min(durable.GetTotal()+1, messages.MaxPageRows))})
 	report := func(first *messages.CallInfo, total int64, noun, fix string) {
+		if first.LastError.GetType() == messages.FailureNoMethod { // a retry would not help, and its socket's warning has the remedy
+			fix = "list them with flowcli ls calls --stalled"
+		}
 		findings = append(findings, Finding{"stalled calls", Warn, fmt.Sprintf("%s cannot continue; %s: %s", view.Counted(max(total, 1), noun), first.Socket, first.Stalled), fix})
 	}
 	if len(durable.GetCalls()) > 0 && durable.Calls[0].Stalled != "" {

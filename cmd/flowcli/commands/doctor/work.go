@@ -105,6 +105,10 @@ func fixOf(w *messages.SocketWarning) string {
 		return "flowcli socket resume " + w.Socket
 	case messages.WarningExpected:
 		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
+	case messages.WarningNoMethod:
+		return "deploy the method again, or run: flowcli call resolve --fail -s " + w.Socket + " --yes"
+	case messages.WarningNoVersion:
+		return "start a node of that version, or run: flowcli call cancel " + w.Call + " --force"
 	case messages.WarningSnoozing:
 		return "give the function a deadline, or run: flowcli call cancel " + w.Call
 	case messages.WarningNodeLoss:

@@ -28,6 +28,9 @@ func policy(ctx context.Context, c *cli.CLI, o *messages.Object) error {
 		p := o.GetProcessor()
 		lines = policyLines(c.Say, int64(p.Retries), p.Retrydelay, p.Timelimit, p.NoRetry)
 		lines = append(lines, view.StallPolicyLines(p.AfterRetries, p.Deadline)...)
+		if p.MixedMethods {
+			lines = append(lines, "Mixed methods: yes")
+		}
 		if p.OnStall != "" {
 			lines = append(lines, "On stall: "+p.OnStall)
 		}

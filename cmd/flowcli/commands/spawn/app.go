@@ -120,7 +120,9 @@ func (s *spawning) awaitSockets(ctx context.Context, timeout *flagvalue.Duration
 		switch {
 		case o.GetSocket().GetDeleting():
 		case retired[o.GetSocket().GetFunction()]:
-			s.noteKept(o, "durable calls or workflows")
+			if !s.notePending(ctx, o) {
+				s.noteKept(o, "durable calls or workflows")
+			}
 		default:
 			if s.sockets = append(s.sockets, o.Name); wait {
 				s.warnAboutSchedule(ctx, o)

@@ -186,6 +186,23 @@ func (s *spawning) noteKept(socket *messages.Object, users string) {
 	s.c.Notef("socket %s: its function was removed, but the socket is kept for unfinished %s; delete it later with spawn --prune", socket.Name, users)
 }
 
+// notePending warns if the socket of a removed function has reminders or stalled calls, and reports whether
+// it has warned.
+func (s *spawning) notePending(ctx context.Context, socket *messages.Object) bool {
+	method := socket.GetSocket().GetKind().Method()
+	pending, err := s.net.ListCalls(ctx, &messages.ListCallsRequest{Socket: socket.Name, Unfinished: method, Stalled: !method, Rows: 1})
+	if err != nil || len(pending.Calls) == 0 {
+		return false
+	}
+	what := "stalled calls"
+	if method {
+		what = "reminders or pending calls"
+	}
+	s.c.Notef("warning: socket %s is kept, because it has %s (%d), which the new code cannot run; deploy its function again, "+
+		"or cancel them with: flowcli delete socket %[1]s --force", socket.Name, what, max(pending.Total, 1))
+	return true
+}
+
 // checkRemovedClasses returns an error if new code lacks a class whose actors have state. The network
 // checks this too, but only after the class's sockets have been deleted.
 func (s *spawning) checkRemovedClasses(ctx context.Context, vanished []*messages.Object, found *messages.InspectResponse) error {

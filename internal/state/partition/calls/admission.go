@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"fmt"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -81,8 +83,8 @@ func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*mes
 		}
 		ids[i] = id
 	}
-	limit := uint64(max(0, rules.GetMaxWaiting()))
-	if limit == 0 || delayed || k.Class != 0 || merges(rules) {
+	limit := uint64(max(0, maxWaiting(k)))
+	if limit == 0 || delayed {
 		return ids, nil
 	}
 	added := map[keyed.ID]uint64{}
@@ -95,11 +97,25 @@ func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*mes
 	for _, id := range ids {
 		if waiting := keyed.Load(ctx.Tx, id).Waiting; waiting+added[id] > limit {
 			refusal := messages.Errorf(messages.Exhausted, OpRun, k.String(), "no room for more calls: key %q has %d waiting calls (max_waiting is %d)", id.Name, waiting, limit)
+			if refusal.ActorFull = id.IsActor(); refusal.ActorFull {
+				refusal.Reason = fmt.Sprintf("actor %q is full: it has %d waiting calls (max_waiting is %d)", id.Name, waiting, limit)
+			}
 			refusal.RetryAfter = apply.FullRetry
 			return nil, refusal.WithHint(MailboxFullHint)
 		}
 	}
 	return ids, nil
+}
+
+// maxWaiting returns how many waiting calls a key or actor can have before a socket rejects more, or 0.
+func maxWaiting(k *socket.Socket) int64 {
+	switch {
+	case k.Class != 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD:
+		return k.Config.MaxWaiting
+	case k.Class != 0 || merges(k.Config.Keys):
+		return 0
+	}
+	return k.Config.Keys.GetMaxWaiting()
 }
 
 // classify fixes how a new call runs.

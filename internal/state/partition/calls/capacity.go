@@ -57,7 +57,7 @@ func CheckRoom(ctx *apply.Context, k *socket.Socket) *messages.Error {
 // takesAtOnce says whether a call would be leased without waiting. A socket in the ring could
 // take the credit: then it must wait its turn.
 func takesAtOnce(ctx *apply.Context, k *socket.Socket, p *processor.Processor) bool {
-	if p.Routes() && (len(p.VersionQueues) > 0 || p.Config.GetCanary() != nil || p.Lacks(k.Config.Function) || p.Route(k.Config) != nil) {
+	if p.Routes() && (len(p.VersionQueues) > 0 || p.Config.GetCanary() != nil || p.Lacks(k.Config.Function) || p.IsAbsent(k.Config.Function) || p.Route(k.Config) != nil) {
 		return false
 	}
 	return k.Admits() && !k.HasSharedLimit() && p.Leases() && !p.Turns.Any() && p.Credits.Free(k.Config.Alone) && !ctx.Partition.DiskHold

@@ -57,8 +57,12 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 	if rec.Kind.Durable() {
 		return nil
 	}
-	if len(c.Requests) > messages.MaxRequests {
-		return badResult("the method submitted %d calls (limit %d)", len(c.Requests), messages.MaxRequests)
+	limit := messages.MaxMethodRequests
+	if ctx.Partition.Level < messages.LevelMethods {
+		limit = messages.MaxRequests
+	}
+	if len(c.Requests) > limit {
+		return badResult("the method submitted %d calls (limit %d)", len(c.Requests), limit)
 	}
 	for i, r := range c.Requests {
 		if r.Rejected != nil {

@@ -128,7 +128,8 @@ func awaitedBy(ctx *apply.Context, rec *call.Record) (ids []messages.CallID) {
 			}
 		}
 	case rec.State == messages.CallState_RUNNING:
-		if !rec.Kind.Durable() && !rec.Kind.Method() { // these cannot block
+		// A turn cannot block, but a method in Go can.
+		if !rec.Kind.Durable() && (!rec.Kind.Method() || ctx.Partition.Level >= messages.LevelMethods) {
 			return wait.Blockers(ctx.Tx, rec.ID(), messages.MaxWaits)
 		}
 	case rec.Supervised():

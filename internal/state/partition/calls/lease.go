@@ -25,6 +25,9 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 		rec.Attempt++ // a worker may have run a turn with the reserved number
 	}
 	rec.TurnOffered = false
+	if rec.MethodMissing { // SweepMethod has not reached it yet
+		methodReturned(ctx, k, rec)
+	}
 	return leaseTo(ctx, p, k, rec, args, nil)
 }
 

@@ -26,6 +26,8 @@ func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		leaveChain(ctx, rec)
 	}
 	switch {
+	case holdForMethod(ctx, k, rec):
+		return
 	case holdForLimit(ctx, k, rec):
 	case holdForVersion(ctx, k, rec):
 		return

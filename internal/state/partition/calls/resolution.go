@@ -28,6 +28,9 @@ func Resolve(ctx *apply.Context, m *messages.Resolution) (*messages.Reply, *mess
 		return nil, refusal
 	}
 	k := ctx.MustSocket(rec.Socket)
+	if rec.MethodMissing && rec.Reminder { // it would only stall again
+		stopRepeating(ctx, k, rec)
+	}
 	rec = withdraw(ctx, k, place, false)
 	rec.ResolveKey, rec.Started = m.Key, ctx.Now
 	rec.Note(ctx.Now, call.Resolved, "by "+cmp.Or(m.By, "a user"))
@@ -45,7 +48,7 @@ func checkResolution(ctx *apply.Context, rec *call.Record, result []byte) *messa
 	case rec.Resumes():
 		return messages.Errorf(messages.Invalid, opResolve, subject, "a durable call that has started cannot be resolved, because it would not compensate").
 			WithHint("resolve its stalled child or step, which `flowcli explain %s` names", rec.ID())
-	case !IsStalled(rec):
+	case !IsStalled(rec) && !rec.MethodMissing:
 		return messages.Errorf(messages.Conflict, opResolve, subject, "the call is not stalled").WithHint("`flowcli ls calls --stalled` lists the stalled calls")
 	case len(result) == 0:
 		return nil

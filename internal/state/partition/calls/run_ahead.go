@@ -29,7 +29,7 @@ func canChain(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec 
 		return false
 	}
 	pinned := rec.Step.GetCommit() // other code runs in another worker
-	return (pinned == "" || pinned == p.Config.Commit) && codeOf(ctx.Tx, p, k, rec) == nil
+	return (pinned == "" || pinned == p.Config.Commit) && codeOf(ctx.Tx, p, k, rec) == nil && p.MissingMethod(k.Config.Function) == nil
 }
 
 // joinChain prepares a call for the permit of a key that is not blocked. It returns false if the call

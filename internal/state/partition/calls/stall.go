@@ -72,19 +72,21 @@ func SetStalled(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 	case rec.Stalled == "" && reason != "":
 		journal.AddStalled(ctx.Tx, k.Number, rec.Seq)
 		if ctx.Partition.Level >= messages.LevelStalls {
-			rec.Stalls++
-			sendStallNotice(ctx, k, rec, reason)
+			if rec.Stalls++; !rec.MethodMissing { // a missing method causes only one notice
+				sendStallNotice(ctx, k, rec, reason)
+			}
 		}
 	case rec.Stalled != "" && reason == "":
 		journal.RemoveStalled(ctx.Tx, k.Number, rec.Seq)
 		rec.Misfit, rec.MisfitTag = "", ""
+		rec.MethodMissing = false
 	}
 	rec.Stalled, rec.TriedVersion = reason, ""
 }
 
 // IsStalled reports whether Stall has held a call.
 func IsStalled(rec *call.Record) bool {
-	return rec.Held == messages.Hold_HOLD_STALLED && rec.Stalled != ""
+	return rec.Held == messages.Hold_HOLD_STALLED && rec.Stalled != "" && !rec.MethodMissing
 }
 
 // RetryStalled queues a stalled call with all its retries, and reports whether it was stalled.

@@ -30,11 +30,11 @@ type stallNotice struct {
 }
 
 // sendStallNotice calls the processor's on_stall task later in the same command. The limits of its mailbox
-// do not apply.
-func sendStallNotice(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+// do not apply. It reports whether the stall causes a notice.
+func sendStallNotice(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) bool {
 	target := ctx.Processor(k.Config.Processor).Config.GetOnStall()
 	if target == "" || ctx.IsDraft(rec.Call) || messages.CallIDFrom(rec.Tracking).HasMark(noticeMark) {
-		return
+		return false
 	}
 	// Unlike a call's ID, its position is never reused.
 	id := messages.DeriveCallID(timer.Seq(rec.Seq)+rec.ID().String(), noticeMark, uint64(rec.Stalls), ctx.Group).WithMark(noticeMark)
@@ -46,6 +46,7 @@ func sendStallNotice(ctx *apply.Context, k *socket.Socket, rec *call.Record, rea
 			Wait(ctx, to, Accept(ctx, to, id, e, call.Size(e.Arguments)))
 		}
 	})
+	return true
 }
 
 func noticeOf(rec *call.Record, reason string) []byte {
@@ -57,7 +58,7 @@ func noticeOf(rec *call.Record, reason string) []byte {
 		n.Tags = json.RawMessage(messages.TagsJSON(rec.AllTags()))
 	}
 	n.Error.Type, n.Error.Message = call.Stalled, reason
-	if !rec.Kind.Durable() {
+	if !rec.Kind.Durable() || rec.MethodMissing {
 		n.Error.Type, n.Error.Message = rec.LastError.GetType(), call.Cut(rec.LastError.GetMessage(), MaxStallReason)
 	}
 	text, _ := json.Marshal(n) // it has only strings and valid JSON

@@ -25,6 +25,9 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 	if stateindex.Of(rec.State) != stateindex.Open {
 		apply.Fail("call %s is %s and would become %s", rec.ID(), rec.State, state)
 	}
+	if rec.MethodMissing {
+		SetStalled(ctx, k, rec, "")
+	}
 	ctx.Leave(k, rec.State, rec.Size)
 	if rec.State == messages.CallState_QUEUED {
 		stateindex.Leave(ctx.Tx, k.Number, rec.Seq)

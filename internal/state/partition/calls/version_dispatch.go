@@ -183,6 +183,9 @@ func (r *router) readEntry(e mailbox.Entry, seq uint64) *call.Record {
 
 // hasSlot reports whether a slot that can run a call is free.
 func (r *router) hasSlot(k *socket.Socket, rec *call.Record) bool {
+	if needsAbsentMethod(r.p, k, rec) {
+		return false
+	}
 	version := VersionOf(r.ctx.Tx, r.p, k, rec)
 	if route := r.p.Route(k.Config); route != nil {
 		return r.hasSlotOnRoute(route, version, k)

@@ -28,6 +28,9 @@ func VersionOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call
 	if !lacks && len(p.Config.GetVersions()) == 0 {
 		return ""
 	}
+	if version := substituteVersion(view, p, k, rec); version != "" {
+		return version
+	}
 	if wanted := wantedCommit(view, p, k, rec); wanted != p.Config.Commit && (lacks || p.HasNode(wanted)) {
 		return wanted
 	}

@@ -25,7 +25,8 @@ if TYPE_CHECKING:
     Encode = Callable[..., bytes]  # takes a value and its name for errors, and returns its JSON; see Draft for `blobs`
 
 # These limits are those of messages/durable.go.
-MAX_REQUESTS = 256  # of a turn or a plain method
+MAX_REQUESTS = 256  # of a turn
+_MAX_METHOD_REQUESTS = 4096
 MAX_VALUE = 64 << 20  # bytes
 
 dumps = reusable_encoder(ensure_ascii=True)
@@ -168,9 +169,9 @@ class Transaction:
             if self.writes is not None and self.writes.notifications:
                 what = "sent a notification"
             raise Rejected(f"the method is @readonly, but it {what}; remove @readonly to allow this", "read_only")
-        if len(self.requests) > MAX_REQUESTS:
+        if len(self.requests) > _MAX_METHOD_REQUESTS:
             raise Rejected(
-                f"the method submitted {len(self.requests)} calls (limit {MAX_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable"
+                f"the method submitted {len(self.requests)} calls (limit {_MAX_METHOD_REQUESTS}); use a single map(…) instead of separate submit() calls, or make the method @durable"
             )
         if self.requests:
             if (size := sum(map(Request.size, self.requests))) > MAX_VALUE:

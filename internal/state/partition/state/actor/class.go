@@ -12,6 +12,7 @@
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
 //	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses
+//	A/w/ length processor method  Absence
 //	A/x/ ID                       Expiry; only in a class whose state expires
 package actor
 

@@ -3,6 +3,7 @@ package processor
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/internal/state/partition/state/ready"
@@ -43,7 +44,7 @@ func (p *Processor) Rotate(q *VersionQueue) {
 
 // Routes reports whether some calls may be unable to use a slot of the current version.
 func (p *Processor) Routes() bool {
-	return len(p.VersionQueues)+len(p.Config.GetVersions())+len(p.Config.GetMissing()) > 0 || p.NodesDiffer()
+	return len(p.VersionQueues)+len(p.Config.GetVersions())+len(p.Config.GetMissing())+len(p.Config.GetMissingMethods()) > 0 || p.NodesDiffer()
 }
 
 // HasNode reports whether a version other than the current one has a ready node.
@@ -61,6 +62,21 @@ func (p *Processor) CanRun(commit string) bool {
 func (p *Processor) Lacks(function string) bool {
 	_, found := slices.BinarySearch(p.Config.GetMissing(), function)
 	return found
+}
+
+// MissingMethod returns the entry of a method that the current code lacks, or nil.
+func (p *Processor) MissingMethod(function string) *messages.MissingMethod {
+	all := p.Config.GetMissingMethods()
+	if at, found := slices.BinarySearchFunc(all, function, func(m *messages.MissingMethod, f string) int { return strings.Compare(m.Function, f) }); found {
+		return all[at]
+	}
+	return nil
+}
+
+// IsAbsent reports whether a function is a missing method that no other version runs.
+func (p *Processor) IsAbsent(function string) bool {
+	m := p.MissingMethod(function)
+	return m != nil && m.Version == ""
 }
 
 // versionSlot is a slot of another version that takes another call.

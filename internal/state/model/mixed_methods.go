@@ -1,0 +1,164 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// This file decides where the methods run that a processor's current code lacks.
+
+const mixedMethodsField = "processor.mixed_methods"
+
+func tracksMethods(view kv.View) bool { return FeatureLevel(view) >= messages.LevelMethods }
+
+// KnowsMixedMethods returns an error while the network can have nodes that would ignore mixed_methods.
+func KnowsMixedMethods(level uint32, op, subject string) *messages.Error {
+	if level >= messages.LevelMethods {
+		return nil
+	}
+	return messages.Errorf(LowLevelKind(level), op, subject, "upgrade required: the network is at feature level %d, but --mixed-methods needs level %d", level, messages.LevelMethods).
+		WithHint("flowcli upgrade check lists the nodes that need an upgrade")
+}
+
+// substitutes returns the versions that may run the methods that the current one lacks, newest first.
+func (s *versionSet) substitutes() (versions []*messages.StoredVersion) {
+	if !messages.IsVersion(s.current()) {
+		return nil
+	}
+	for _, v := range slices.Backward(s.Versions) {
+		if state, _ := s.state(v.Code.Commit); s.ready[v.Code.Commit] > 0 && (state == messages.VersionWaiting || state == messages.VersionOld) {
+			versions = append(versions, v)
+		}
+	}
+	return versions
+}
+
+// routeMethods chooses a version for each missing method of an external processor.
+func routeMethods(c *change, s *versionSet) {
+	if !tracksMethods(c) {
+		return
+	}
+	type method struct {
+		function string
+		kind     messages.FunctionKind
+	}
+	routes := map[method]string{}
+	if s.processor.GetProcessor().MixedMethods {
+		for _, v := range s.substitutes() {
+			m, refusal := c.allowedManifest(s.processor, s.manifestOf(c, v))
+			if refusal != nil {
+				continue
+			}
+			if s.isNewer(v) { // an older version must not restore a socket that a user has deleted
+				addMethods(c, s, v, m)
+			}
+			for _, f := range m.Functions {
+				if key := (method{f.Name, f.Kind}); routes[key] == "" {
+					routes[key] = v.Code.Commit
+				}
+			}
+		}
+	}
+	s.MissingMethods = nil
+	for _, function := range s.Missing {
+		if kind := load(c, messages.Kind_KIND_TASK, taskID(s.processor.Id, function)).GetTask().GetKind(); kind.Method() {
+			s.MissingMethods = append(s.MissingMethods, &messages.MissingMethod{Function: function, Version: routes[method{function, kind}]})
+		}
+	}
+}
+
+// addMethods creates the sockets of an arriving version's new methods. Their tasks are retired until the
+// version takes over. After a refusal, it only records a warning.
+func addMethods(c *change, s *versionSet, v *messages.StoredVersion, m *messages.Manifest) {
+	o := s.processor
+	added := slices.DeleteFunc(slices.Clone(m.Functions), func(f *messages.Function) bool {
+		return !f.Kind.Method() || load(c, messages.Kind_KIND_TASK, taskID(o.Id, f.Name)) != nil
+	})
+	if len(added) == 0 {
+		return
+	}
+	for _, f := range added {
+		f.Retired = true
+	}
+	keepExpiry(c, o, m.Sockets)
+	if refusal := c.dryRun().addFunctions(o, added, m.Sockets); refusal != nil {
+		v.Warning = "its new methods cannot be added: " + reasonOf(refusal)
+		return
+	}
+	s.Missing = sortedSet(append(s.Missing, functionNames(added)...))
+	c.saveVersions(s)
+	c.configureProcessor(o) // before the new sockets, whose calls must not reach the current version
+
+	all := &change{Tx: c.Tx, index: c.index, now: c.now, together: &together{}}
+	_ = all.addFunctions(o, added, m.Sockets) // the dry run has succeeded
+	all.together.place = false                // the caller is placing slots
+	all.settleTogether()
+	c.wiring = nil
+}
+
+// keepExpiry gives new sockets the expiry that their class has now. A socket's expiry applies to its whole
+// class, and a version must not delete state before it takes over.
+func keepExpiry(c *change, o *messages.Object, sockets []*messages.AppSocket) {
+	for _, s := range sockets {
+		spec := &messages.Socket{Processor: o.Id, Function: s.Socket.GetFunction(), Kind: messages.FunctionKind_FUNCTION_METHOD}
+		if others := c.otherMethods(&messages.Object{Spec: &messages.Object_Socket{Socket: spec}}); len(others) > 0 {
+			// The socket inherits the class's value, and then does not look as if the code had declared it.
+			s.Socket.Expire = 0
+		}
+	}
+}
+
+// stallsRemovedMethods reports whether a processor from git stalls the calls of its retired methods.
+func stallsRemovedMethods(view kv.View, p *messages.Processor) bool {
+	return p.GetAfterRetries() == messages.AfterRetriesStall && !p.RunsExternally() && tracksMethods(view)
+}
+
+// addMissingMethods completes a partition's configuration, which must already have its versions.
+func addMissingMethods(view kv.View, o *messages.Object, stored *messages.StoredVersions, to *messages.ConfigureProcessor) {
+	for _, m := range stored.MissingMethods { // a takeover can send a configuration before it has updated them
+		if !slices.Contains(to.Versions, m.Version) {
+			m.Version = ""
+		}
+		if slices.Contains(to.Missing, m.Function) {
+			to.MissingMethods = append(to.MissingMethods, m)
+		}
+	}
+	if !stallsRemovedMethods(view, o.GetProcessor()) {
+		return
+	}
+	for _, task := range Tasks(view, o.Id) {
+		if t := task.GetTask(); t.Retired && t.Kind.Method() {
+			to.MissingMethods = append(to.MissingMethods, &messages.MissingMethod{Function: t.Function})
+		}
+	}
+	slices.SortFunc(to.MissingMethods, func(a, b *messages.MissingMethod) int { return strings.Compare(a.Function, b.Function) })
+}
+
+// IsArrivingMethod reports whether a version that is newer than the current one runs a missing method.
+func IsArrivingMethod(view kv.View, processor *messages.Object, function string) bool {
+	s := readVersions(view, processor)
+	return slices.ContainsFunc(s.MissingMethods, func(m *messages.MissingMethod) bool {
+		return m.Function == function && s.index(m.Version) > s.index(s.current())
+	})
+}
+
+// NeedsMixedMethods reports whether the setting mixed_methods would create a socket with this name.
+func NeedsMixedMethods(view kv.View, socket string) bool {
+	for _, o := range loadAll(view, messages.Kind_KIND_PROCESSOR, keysBelow(view, []byte(versionLists))) {
+		s := readVersions(view, o)
+		if o.GetProcessor().MixedMethods || len(s.Live) < 2 {
+			continue
+		}
+		for _, v := range s.countNodes(view).substitutes() {
+			m := s.manifestOf(view, v)
+			function := socketsByName(withPrefix(o, m.Sockets))[socket].GetFunction()
+			if s.isNewer(v) && slices.ContainsFunc(m.Functions, func(f *messages.Function) bool { return f.Name == function && f.Kind.Method() }) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,164 @@
+package model
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// cartManifest declares the task a.f, and methods of the class a.Cart.
+func (w *world) cartManifest(methods ...string) *messages.Manifest {
+	names := []string{"a.f"}
+	for _, method := range methods {
+		names = append(names, "a.Cart."+method)
+	}
+	m := w.manifest(1, names...)
+	for _, f := range m.Functions[1:] {
+		f.Kind = messages.FunctionKind_FUNCTION_METHOD
+	}
+	return m
+}
+
+func (w *world) startCart(node string, m *messages.Manifest) {
+	w.t.Helper()
+	up := externalUp(node)
+	up.Node.FeatureLevel = messages.FeatureLevel
+	w.do(up)
+	w.do(loaded(node, m))
+}
+
+func withCarts(t *testing.T, mixed bool) *world {
+	w := atLevel(t, messages.LevelMethods)
+	w.do(processorToken("shop"))
+	w.set("shop", &messages.Processor{MixedMethods: mixed}, mixedMethodsField)
+	w.startCart("v1-a", w.cartManifest("add", "old"))
+	w.startCart("v1-b", w.cartManifest("add", "old"))
+	return w
+}
+
+// wantMissing checks the missing methods, each as METHOD@LABEL.
+func (w *world) wantMissing(want string) {
+	w.t.Helper()
+	var got []string
+	for _, m := range w.shopConfiguration().MissingMethods {
+		label, _, _ := strings.Cut(m.Version, "~")
+		got = append(got, strings.TrimPrefix(m.Function, "a.Cart.")+"@"+label)
+	}
+	if strings.Join(got, " ") != want {
+		w.t.Fatalf("the missing methods are %v, want %q", got, want)
+	}
+}
+
+// wantNeverOn checks that a commit could not get a method's calls after any message to the partition.
+func (w *world) wantNeverOn(commit, function string) {
+	w.t.Helper()
+	var c *messages.ConfigureProcessor
+	exists := false
+	for _, m := range w.sent(messages.GroupID(w.processor("shop").GetProcessor().Partition)) {
+		switch m := m.(type) {
+		case *messages.ConfigureProcessor:
+			c = m
+		case *messages.ConfigureSocket:
+			exists = exists || m.Function == function
+		}
+		if exists && c.GetCommit() == commit && !slices.Contains(c.Missing, function) &&
+			!slices.ContainsFunc(c.MissingMethods, func(m *messages.MissingMethod) bool { return m.Function == function }) {
+			w.t.Fatalf("%s can run on %s after %v", function, commit, m)
+		}
+	}
+}
+
+func TestMixedMethodsRunOnTheNewestVersionThatHasThem(t *testing.T) {
+	w := withCarts(t, true)
+	w.startCart("v2-a", w.cartManifest("add", "new"))
+	w.wantMissing("new@v2")
+	w.startCart("v3-a", w.cartManifest("add", "new"))
+	w.wantMissing("new@v3")
+	w.stopNodes("v3-a", "v1-a")
+	w.wantCurrent("v2")
+	w.wantMissing("old@v1")
+	w.startCart("v1-pinned", w.cartManifest("add", "old"))
+	w.stopNodes("v1-b")
+	w.wantMissing("old@")
+	w.wantNeverOn(version("v1"), "a.Cart.new")
+	w.wantNeverOn(version("v2"), "a.Cart.old")
+}
+
+func TestMethodsMixOnlyWithTheSettingAndWithoutAHold(t *testing.T) {
+	w := withCarts(t, false)
+	w.startCart("v2-a", w.cartManifest("add", "new"))
+	w.wantMissing("")
+	if !NeedsMixedMethods(w.state, "a.Cart.new") || NeedsMixedMethods(w.state, "a.Cart.typo") {
+		t.Error("the setting is not suggested for exactly the new method")
+	}
+	w.set("shop", &messages.Processor{MixedMethods: true, Canary: "10%"}, mixedMethodsField, "processor.canary")
+	w.wantMissing("")
+	w.set("shop", &messages.Processor{}, "processor.canary")
+	w.wantMissing("new@v2")
+	w.set("shop", &messages.Processor{Lock: "freeze"}, lockField)
+	w.wantMissing("new@")
+}
+
+func TestOnlyANewerVersionsMethodArrivesAfterARollback(t *testing.T) {
+	w := withCarts(t, true)
+	w.startCart("v2-a", w.cartManifest("add", "bad"))
+	w.do(w.shopRollback())
+	w.startCart("v3-a", w.cartManifest("add", "new"))
+	if o := w.processor("shop"); IsArrivingMethod(w.state, o, "a.Cart.bad") || !IsArrivingMethod(w.state, o, "a.Cart.new") {
+		t.Errorf("the missing methods are %v", w.shopConfiguration().MissingMethods)
+	}
+}
+
+func TestArrivingMethodChangesTheExpiryOnlyAtTheTakeover(t *testing.T) {
+	w := withCarts(t, true)
+	m := w.cartManifest("add", "new")
+	m.Sockets[1].Socket.Expire, m.Sockets[2].Socket.Expire = 1000, 1000
+	for i, node := range []string{"v2-a", "v2-b"} {
+		w.startCart(node, m)
+		if a, b := w.told("a.Cart.add").Expire, w.told("a.Cart.new").Expire; a != int64(1000*i) || b != a {
+			t.Errorf("with node %s, the expiries are %d and %d", node, a, b)
+		}
+	}
+}
+
+func TestGitReportsMissingMethodsOnlyIfCallsStall(t *testing.T) {
+	w := withAppAt(t, messages.LevelMethods)
+	w.reportsApp(w.cartManifest("add", "old"))
+	remove := func(commit string) {
+		w.pushApp(commit, true)
+		w.reportsApp(w.cartManifest("add"))
+		w.review(&messages.ReviewManifest{Retired: []string{"a.Cart.old"}})
+	}
+	remove("c2")
+	w.wantMissing("")
+	w.set("shop", &messages.Processor{AfterRetries: messages.AfterRetriesStall}, "processor.after_retries")
+	remove("c3")
+	w.wantMissing("old@")
+	w.pushApp("c4", false)
+	w.reportsApp(w.cartManifest("add", "old", "new"))
+	w.wantMissing("")
+	w.do(w.rollbackOf("shop"))
+	w.reportsApp(w.cartManifest("add"))
+	w.wantMissing("new@ old@")
+	w.wantNeverOn("c3", "a.Cart.old")
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_SOCKET, Name: "a.Cart.old", Force: true})
+	w.acknowledge(1)
+	w.wantMissing("new@")
+}
+
+func TestSettingsOfMethodsNeedTheirLevel(t *testing.T) {
+	limit := setSocket("a.Cart.add", &messages.Socket{MaxWaiting: 5}, "socket.max_waiting")
+	w := withAppAt(t, messages.LevelMethods-1)
+	w.reportsApp(w.cartManifest("add"))
+	w.refused(limit, messages.Invalid, "settings per key")
+	mix := setting(&messages.Processor{MixedMethods: true}, mixedMethodsField)
+	mix.Name = "shop"
+	w.refused(mix, messages.Conflict, "level 14")
+
+	w = withCarts(t, false)
+	if w.do(limit); w.told("a.Cart.add").MaxWaiting != 5 {
+		t.Errorf("the partition has %v", w.told("a.Cart.add"))
+	}
+}
