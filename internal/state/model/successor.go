@@ -1,6 +1,8 @@
 package model
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
@@ -72,6 +74,11 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	c.resetBackup(n)
 	c.place()
 	if s.Again || len(s.Emptied) > 0 {
+		for p := messages.Meta + 1; p <= messages.GroupID(n.Partitions); p++ {
+			if s.Again && !slices.Contains(s.Emptied, p) {
+				c.initPartition(p)
+			}
+		}
 		c.resendConfiguration()
 	}
 	return nil
