@@ -42,7 +42,7 @@ func withEveryFeature(t *testing.T) *world {
 func configuredBy(t *testing.T, group messages.GroupID, commands []proto.Message) (last map[string]proto.Message, records map[string]int) {
 	last, records = map[string]proto.Message{}, map[string]int{}
 	state, machine := kv.NewMap(), &partition.Machine{Group: group, Supports: messages.FeatureLevel}
-	for i, m := range commands {
+	for i, m := range append(commands, &messages.Tick{}) {
 		subject := fmt.Sprint(proto.MessageName(m).Name(), " ", m.ProtoReflect().Get(m.ProtoReflect().Descriptor().Fields().Get(0)))
 		switch m := m.(type) {
 		case *messages.ForgetNode: // it is about sessions
@@ -63,6 +63,7 @@ func configuredBy(t *testing.T, group messages.GroupID, commands []proto.Message
 	for key := range state.Scan(nil, []byte{0xff}) {
 		records[string(key[:min(2, len(key))])]++
 	}
+	delete(records, "C/") // former code is history, which the model does not have
 	return last, records
 }
 

@@ -140,6 +140,9 @@ func (c *check) keyRecords(sockets map[string]*socket.Socket) (offered map[uint6
 	for _, rec := range c.list {
 		needs := rec.Keyed() && rec.Attempt > 0 && (isOpen(rec) || leased[rec.Seq])
 		needs = needs && (!rec.RunAhead || !rec.Waits()) // a call that leaves a chain returns its permit
+		if rec.Reminder && rec.Stalls > 0 && !rec.Permit && (rec.MethodMissing || rec.Waits()) {
+			needs = false // so does a reminder whose method goes missing
+		}
 		c.that(rec.Permit == needs, "call %s is %s after %d attempts, which disagrees with its concurrency permit (%t)", rec.ID(), rec.State, rec.Attempt, rec.Permit)
 		if id := keyed.Of(rec.Call); rec.Permit {
 			permits[id] = append(permits[id], rec.Seq)

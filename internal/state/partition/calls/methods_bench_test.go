@@ -98,8 +98,8 @@ func BenchmarkMethodFanOut(b *testing.B) {
 			for part := range slices.Chunk(all, size) {
 				took[i] += m.call(-1, &messages.Changes{Requests: part})
 			}
-			if n := partition.Count(m.state, "sweep").Finished; n != messages.MaxMethodRequests {
-				b.Fatalf("%d calls have finished", n)
+			if n := partition.Count(m.state, "sweep"); n.Total != messages.MaxMethodRequests || n.Queued+n.Running > 0 {
+				b.Fatalf("not all calls have finished: %v", n)
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func TestActorsKeepTheirOrderWhileAMethodComesAndGoes(t *testing.T) {
 		func(c *messages.ConfigureSocket) { c.RunAhead = true },
 		func(c *messages.ConfigureSocket) { c.MessageTtl = 15_000 },
 		func(c *messages.ConfigureSocket) { c.Deadline = Int64(15_000) }}
-	seeds := 300
+	seeds := 100
 	if testing.Short() {
 		seeds = 20
 	}

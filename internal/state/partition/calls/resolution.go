@@ -32,7 +32,9 @@ func Resolve(ctx *apply.Context, m *messages.Resolution) (*messages.Reply, *mess
 		stopRepeating(ctx, k, rec)
 	}
 	rec = withdraw(ctx, k, place, false)
-	rec.ResolveKey, rec.Started = m.Key, ctx.Now
+	if rec.ResolveKey = m.Key; rec.Attempt > 0 {
+		rec.Started = ctx.Now
+	}
 	rec.Note(ctx.Now, call.Resolved, "by "+cmp.Or(m.By, "a user"))
 	if len(m.Result) == 0 {
 		Fail(ctx, k, rec, rec.LastError)
