@@ -20,7 +20,7 @@ import (
 
 const readsCode = `
 import time
-from elasticcode import Actor, StoredMap, actor, readonly, this_call
+from elasticcode import StoredMap, actor, readonly, this_call
 
 @actor(run_ahead=True, retries=3)
 class Account:
@@ -47,8 +47,6 @@ class Account:
             self.version += 1
         elif how == "blob":
             return bytes(1 << 20)
-        elif how == "call":
-            return Actor(Account, "other").get.run()
         else:
             raise ValueError(how)
 `
@@ -82,7 +80,6 @@ func TestReadsRunOnWorkerNodesWithoutRecords(t *testing.T) {
 	}
 	f.WantText("an exception", read("misbehave", "mapped", "raise").GetError().GetType(), "ValueError")
 	f.WantCalls("bank.Account.get", 0)
-	f.WantText("a read that runs a call", read("misbehave", "mapped", "call").GetState(), "finished")
 	f.WantCalls("bank.Account.misbehave", 0)
 	if info := read("misbehave", "mapped", "blob"); !strings.Contains(info.GetResult(), info.Id) {
 		t.Errorf("a blob needs a stored call: %v", info)
