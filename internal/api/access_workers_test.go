@@ -68,7 +68,7 @@ func TestFunctionsRunWhatTheirOwnerOrPrivilegesAllow(t *testing.T) {
 	s.answers(token, "Tasks/Submit", emitOne, 403, "-p proc1")
 }
 
-func TestFunctionsSearchOnlyTheirOwnClasses(t *testing.T) {
+func TestFunctionsSearchAndWatchOnlyTheirOwnClasses(t *testing.T) {
 	s := access(t, nil)
 	s.Functions = s.functionsOf(messages.Kind_KIND_PROCESSOR)
 	s.addOtherTeam()
@@ -80,6 +80,9 @@ func TestFunctionsSearchOnlyTheirOwnClasses(t *testing.T) {
 	const search = `{"class": "%s.Cart", "where": {"attribute": "n"}}`
 	s.answers(token, "Actors/Find", fmt.Sprintf(search, "proc1"), 400, "has no index")
 	s.answers(token, "Actors/Find", fmt.Sprintf(search, "other"), 404, "")
+	s.answers(token, "Actors/Watch", `{"class": "proc1.Cart", "timeout": 1}`, 200, "")
+	s.answers(token, "Actors/Watch", `{"class": "other.Cart", "timeout": 1}`, 404, "")
+	s.answers(token, "Access/CreateScopedToken", `{"class": "other.Cart", "actorId": "a", "watch": true}`, 404, "")
 	s.answers(tokenOf("admin"), "Objects/Update", ofProc1("privileges", `["READ_SOCKET other"]`), 200, "")
 	s.answers(token, "Actors/Find", fmt.Sprintf(search, "other"), 400, "has no index")
 }

@@ -179,7 +179,7 @@ func (s *Service) Apply(ctx context.Context, request *connect.Request[messages.C
 			return nil, err
 		}
 		answer := p.answer()
-		answer.Position, answer.Pending = response.Position, response.Pending
+		answer.Position, answer.Pending, answer.Unconfirmed = response.Position, response.Pending, response.Unconfirmed
 		return connect.NewResponse(answer), nil
 	}
 }

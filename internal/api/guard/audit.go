@@ -22,8 +22,8 @@ type byKey struct{}
 const skipsAudit = "/" + messagesconnect.TasksName + "/"
 
 // withRequester records the sender in the request's context, for the audit log.
-func (g *Guard) withRequester(ctx context.Context, request connect.AnyRequest) context.Context {
-	if procedure := request.Spec().Procedure; strings.HasPrefix(procedure, skipsAudit) && !editsCalls(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
+func (g *Guard) withRequester(ctx context.Context, procedure string, request connect.AnyRequest) context.Context {
+	if procedure == messagesconnect.ActorsReadProcedure || strings.HasPrefix(procedure, skipsAudit) && !editsCalls(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
 		return ctx
 	}
 	return context.WithValue(ctx, byKey{}, g.requester(ctx, request.Peer(), request.Header()))

@@ -130,6 +130,9 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 	if need.Answers {
 		return g.answers(ctx, who, need)
 	}
+	if g.mayRunCached(ctx, who, need) || need.OwnFunctions && who.bound.readsActorsOf(need.Name) {
+		return nil
+	}
 	rights := need.Any
 	if len(rights) == 0 {
 		rights = []access.Right{access.All}

@@ -127,7 +127,7 @@ func (g *Guard) find(p *policy, c *caller, now int64) (*identity, error) {
 	case c.token == "":
 		return g.localUser(), nil
 	case name == workerToken:
-		return g.asWorker(p, c)
+		return g.asCachedWorker(p, c)
 	}
 	sum := sha256.Sum256([]byte(secret))
 	o := p.tokens[name]

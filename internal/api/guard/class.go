@@ -20,10 +20,6 @@ func (g *Guard) checkClass(ctx context.Context, who *identity, need access.Need)
 	}); err != nil {
 		return err
 	}
-	// A worker node of a restricted pool reads only the state of the calls that it is running.
-	if id := processor.GetId(); need.OwnFunctions && who.bound.runsFunctionsOf(id) && !who.bound.readsOnlyLeased(subject{processor: id}) {
-		return nil
-	}
 	typed := need.Name
 	if need.Class = ""; processor != nil {
 		need.Name = processor.Id
@@ -33,4 +29,10 @@ func (g *Guard) checkClass(ctx context.Context, who *identity, need access.Need)
 		return refusal(who, need, subject{title: "processor " + typed}, "")
 	}
 	return err
+}
+
+// readsActorsOf reports whether b, which may be nil, can search and watch a processor's actors without a
+// grant. A worker node of a restricted pool reads only the state of the calls that it is running.
+func (b *binding) readsActorsOf(processor string) bool {
+	return b.runsFunctionsOf(processor) && !b.readsOnlyLeased(subject{processor: processor})
 }

@@ -188,28 +188,33 @@ func (g *Guard) allow(ctx context.Context, p *policy, rule access.Rule, m proto.
 	return g.checkNeeds(ctx, who, rule.Needs(m))
 }
 
-// WrapUnary authorizes each request, and removes what the caller may not see from the response.
+// WrapUnary passes each request through ServeUnary.
 func (g *Guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		m, _ := request.Any().(proto.Message)
-		if err := g.Allow(ctx, request.Spec().Procedure, m); err != nil {
-			return nil, err
-		}
-		ctx = g.withRequester(ctx, request)
-		if err := g.prepare(ctx, m); err != nil {
-			return nil, g.refused(ctx, request.Spec().Procedure, err)
-		}
-		response, err := next(ctx, request)
-		who := g.restricted(ctx)
-		if who == nil {
-			return response, err
-		}
-		if err != nil {
-			return nil, withoutSuggestion(err)
-		}
-		answer, _ := response.Any().(proto.Message)
-		return response, g.trim(ctx, request.Spec().Procedure, who, answer)
+		return g.ServeUnary(ctx, request.Spec().Procedure, request, next)
 	}
+}
+
+// ServeUnary authorizes a request, calls next, and removes what the caller may not see from the response.
+func (g *Guard) ServeUnary(ctx context.Context, procedure string, request connect.AnyRequest, next connect.UnaryFunc) (connect.AnyResponse, error) {
+	m, _ := request.Any().(proto.Message)
+	if err := g.Allow(ctx, procedure, m); err != nil {
+		return nil, err
+	}
+	ctx = g.withRequester(ctx, procedure, request)
+	if err := g.prepare(ctx, m); err != nil {
+		return nil, g.refused(ctx, procedure, err)
+	}
+	response, err := next(ctx, request)
+	who := g.restricted(ctx)
+	if who == nil {
+		return response, err
+	}
+	if err != nil {
+		return nil, withoutSuggestion(err)
+	}
+	answer, _ := response.Any().(proto.Message)
+	return response, g.trim(ctx, procedure, who, answer)
 }
 
 // WrapStreamingClient implements connect.Interceptor. It does nothing, because nodes only serve.

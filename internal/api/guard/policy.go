@@ -44,7 +44,9 @@ var everybody = compile(model.Access{}, 0)
 type reading struct {
 	*policy
 	changed <-chan struct{}
-	allowed allowedCalls
+	allowed cache[allowedCall, bool]
+	sockets cache[string, subject] // by the name or ID in a request
+	workers cache[workerKey, *identity]
 }
 
 // now returns the current policy.
@@ -52,7 +54,7 @@ func (g *Guard) now() *policy {
 	if g.config.Model == nil {
 		return everybody
 	}
-	if r := g.latest.Load(); r != nil && !isClosed(r.changed) {
+	if r := g.unchanged(); r != nil {
 		return r.policy
 	}
 	g.reading.Lock()

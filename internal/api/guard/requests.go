@@ -3,7 +3,6 @@ package guard
 import (
 	"context"
 	"errors"
-	"sync"
 
 	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -11,34 +10,10 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// maxAllowedCalls limits the entries of allowedCalls.
-const maxAllowedCalls = 16 << 10
-
-// allowedCalls caches which sockets a processor may call. It belongs to one reading, so any change
-// of the model discards it.
-type allowedCalls struct {
-	mu    sync.RWMutex
-	calls map[allowedCall]bool
-}
-
+// An allowedCall is a socket that a processor may call.
 type allowedCall struct {
 	processor, socket string
 	external          bool
-}
-
-func (a *allowedCalls) has(key allowedCall) bool {
-	a.mu.RLock()
-	defer a.mu.RUnlock()
-	return a.calls[key]
-}
-
-func (a *allowedCalls) add(key allowedCall) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.calls == nil || len(a.calls) >= maxAllowedCalls {
-		a.calls = map[allowedCall]bool{}
-	}
-	a.calls[key] = true
 }
 
 // AllowRequest returns an error if a processor's actors and durable functions may not submit a call
@@ -48,13 +23,13 @@ func (g *Guard) AllowRequest(ctx context.Context, processor string, request *mes
 	if !g.Closed() {
 		return nil
 	}
-	cache, key := &g.latest.Load().allowed, allowedCall{processor, request.Socket, isExternal(ctx)}
-	if request.Workflow == "" && cache.has(key) {
+	allowed, key := &g.latest.Load().allowed, allowedCall{processor, request.Socket, isExternal(ctx)}
+	if request.Workflow == "" && allowed.get(key) {
 		return nil
 	}
 	err := g.allowRequest(ctx, processor, request)
 	if err == nil && request.Workflow == "" {
-		cache.add(key)
+		allowed.set(key, true)
 	}
 	if errors.Is(err, messages.Denied) { // a denial is recorded, so it must not come from an outdated model
 		g.catchUp(ctx)

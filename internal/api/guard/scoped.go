@@ -177,7 +177,9 @@ func (s *Scope) streamNeed() access.Need {
 	if s.Call != "" {
 		return access.Need{Any: []access.Right{"READ_SOCKET"}, Call: s.Call, Own: true}
 	}
-	return access.ReadActors(s.Processor)
+	need := access.ReadActors(s.Processor)
+	need.OwnFunctions = true
+	return need
 }
 
 // asCreator returns the current identity of a scoped token's creator.

@@ -299,9 +299,7 @@ func (s service) RevokeTokens(ctx context.Context, request *connect.Request[mess
 		}
 		answer.Revoked = append(answer.Revoked, id)
 	}
-	if s.config.Nodes != nil {
-		answer.Unconfirmed = s.config.Nodes.Confirm(ctx)
-	}
+	answer.Unconfirmed = s.Confirm(ctx)
 	return connect.NewResponse(answer), nil
 }
 

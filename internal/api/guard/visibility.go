@@ -97,6 +97,12 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 		g.trimControlled(ctx, procedure, call)
 	}
 	rule, _ := access.Of(procedure)
+	switch answer.(type) {
+	case *messages.CallInfo, *messages.SubmitResponse:
+		if !rule.Filtered() { // the most frequent responses need no view
+			return nil
+		}
+	}
 	socket := func(view kv.View, name string) bool {
 		o, ok := model.Get(view, messages.Kind_KIND_SOCKET, name)
 		return ok && sees(view, who, o)

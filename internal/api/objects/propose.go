@@ -31,6 +31,7 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	if err != nil {
 		return nil, err
 	}
+	revokes := o.guard.Revokes(ctx, command)
 	guard.Sign(ctx, command)
 	reply, position, err := o.cluster.Propose(ctx, messages.Meta, command)
 	if err := rpc.Refusal(reply, err); err != nil {
@@ -40,6 +41,9 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	response := &messages.ObjectResponse{Object: model.Redacted(changed.GetObject()), Position: position, TransferredSchedules: transferred}
 	for _, other := range changed.GetObjects() {
 		response.Objects = append(response.Objects, model.Redacted(other))
+	}
+	if revokes {
+		response.Unconfirmed = o.guard.Confirm(ctx)
 	}
 	response.Pending = !o.acks.wait(ctx, position, changed.GetDeliveries())
 	for _, user := range deleted {

@@ -85,8 +85,12 @@ func class[M interface {
 	})
 }
 
-func findActors(m *messages.FindActorsRequest) []Need {
-	needs := class[*messages.FindActorsRequest](readSocket).needs(m)
+// readClass returns the needs of a request that a processor's functions may send for their own classes.
+func readClass[M interface {
+	proto.Message
+	GetClass() string
+}](m M) []Need {
+	needs := class[M](readSocket).needs(m)
 	needs[0].OwnFunctions = true
 	return needs
 }
@@ -211,12 +215,12 @@ var methods = map[string]Rule{
 	actors + "Set":    class[*messages.SetActorRequest](EditProcessorCode),
 	actors + "Delete": class[*messages.DeleteActorRequest](EditProcessorCode),
 
-	actors + "Find":         requires(findActors),
+	actors + "Find":         requires(readClass[*messages.FindActorsRequest]),
 	actors + "PruneIndexes": onProcessor[*messages.PruneIndexesRequest](EditProcessorCode),
 
 	actors + "Read":    requires(run),
 	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
-	actors + "Watch":   class[*messages.WatchActorRequest](readSocket),
+	actors + "Watch":   requires(readClass[*messages.WatchActorRequest]),
 
 	journals + "Get":     requires(func(m *messages.GetJournalRequest) []Need { return []Need{readJournal(m.Id)} }),
 	journals + "Upgrade": requires(upgrade),

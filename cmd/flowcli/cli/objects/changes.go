@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
@@ -21,6 +22,7 @@ func PrintChange(c *cli.CLI, action string, r *messages.ObjectResponse) error {
 	if r.Pending {
 		c.Notef("%s %s: the change is saved, but has not reached every node yet", r.Object.GetKind().Word(), r.Object.GetName())
 	}
+	NoteUnconfirmed(c, r.Unconfirmed)
 	if c.Structured() {
 		return c.WriteDocument(view.ObjectDocument(r.Object))
 	}
@@ -33,6 +35,13 @@ func PrintChange(c *cli.CLI, action string, r *messages.ObjectResponse) error {
 	}
 	_, err := fmt.Fprintln(c.Out, line)
 	return err
+}
+
+// NoteUnconfirmed names the nodes that did not confirm the removal of a permission.
+func NoteUnconfirmed(c *cli.CLI, nodes []string) {
+	if len(nodes) > 0 {
+		c.Notef("%s did not confirm; a disconnected node keeps the old permissions until it reconnects", strings.Join(nodes, ", "))
+	}
 }
 
 // amendTries limits how often amend retries after a concurrent change.

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
@@ -158,6 +159,7 @@ requires --yes.`,
 		if *yes || c.Structured() {
 			err = showPlan(c, done)
 		}
+		objects.NoteUnconfirmed(c, done.Unconfirmed)
 		if done.Pending {
 			c.Notef("the changes are saved, but have not reached every node yet")
 		}
