@@ -164,6 +164,7 @@ func (r *runner) begin(call wire.Call) *attempt {
 
 // run runs an attempt, and responds however its function ends.
 func (r *runner) run(a *attempt) {
+	growStack(0)
 	var response wire.Response
 	defer func() {
 		if response.Outcome == 0 {
@@ -187,7 +188,7 @@ func (r *runner) run(a *attempt) {
 
 func (r *runner) dispatch(a *attempt) wire.Response {
 	if a.call.Context != nil {
-		if err := json.Unmarshal(a.call.Context, &a.context); err != nil {
+		if err := a.context.decode(a.call.Context); err != nil {
 			return responseOf(nil, rejectf(ErrBadValue, "cannot decode the call's context: %v", err))
 		}
 	}

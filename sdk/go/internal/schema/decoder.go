@@ -19,6 +19,12 @@ func Unmarshal(text []byte, v any) error {
 }
 
 func unmarshalPlain(text []byte, v any) error {
+	switch v.(type) {
+	case *int, *int64, *float64, *bool, *string: // these need no UseNumber, and a Decoder is slow to create
+		if json.Unmarshal(text, v) == nil {
+			return nil
+		}
+	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return d.Decode(v)
