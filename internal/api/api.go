@@ -136,6 +136,7 @@ type API struct {
 	tasks       *tasks.Service
 	blobs       *blobs.Service
 	objects     *objects.Service
+	direct      *direct
 	connections int // Config.Connections
 }
 
@@ -250,9 +251,16 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		Taken:         functions.Takes,
 	})
 	endUsers := scoped.New(guard, scoped.Backend{Submit: tasks.Submit, Result: calls.Result, GetCall: calls.GetCall, Items: durable.Items, Watch: actors.Watch,
-		TypedRequest: functions.TypedRequest}, config.Logger)
+		TryRead: tasks.TryRead, TypedRequest: functions.TypedRequest}, config.Logger)
 	routed = scoped.Route(admission.LimitMemory(memory, endUsers), routed, functions.Covers)
-	return &API{objects: model,
+	inProcess := &direct{guard: guard, errors: errors, overload: admission.RefuseOverload(running), memory: memory, logger: config.Logger,
+		methods: map[string]connect.UnaryFunc{
+			messagesconnect.TasksRunProcedure:    unary(tasks.Run),
+			messagesconnect.TasksSubmitProcedure: unary(tasks.Submit),
+			messagesconnect.TasksResultProcedure: unary(calls.Result),
+			messagesconnect.ActorsReadProcedure:  unary(tasks.Read),
+		}}
+	return &API{objects: model, direct: inProcess,
 		Handler:     mount(config.Mounted, onLargeStack(drained(reportProtocol(routed)))),
 		guard:       guard,
 		tasks:       tasks,

@@ -48,6 +48,9 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Log
 	var following sync.WaitGroup
 	following.Go(func() { a.guard.Follow(requests) })
 	defer following.Wait()
+	if a.direct != nil {
+		defer a.direct.open(requests)()
+	}
 	defer stop(nil)
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)

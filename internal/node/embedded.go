@@ -74,7 +74,7 @@ func (n *Node) stopAgent(ctx context.Context) {
 // openLibrary passes a handle to the program that contains the server, if there is one.
 func (n *Node) openLibrary() {
 	if l := n.config.Library; l != nil {
-		l.Opened(config.Handle{API: n.place.API, Token: n.code.Workers.Token, Version: n.ownVersion, Drain: n.stopAgent,
+		l.Opened(config.Handle{API: n.place.API, Direct: n.api.Direct, Token: n.code.Workers.Token, Version: n.ownVersion, Drain: n.stopAgent,
 			Ready: func() bool { ready, _ := n.ready(); return ready }})
 	}
 }

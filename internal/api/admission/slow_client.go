@@ -41,6 +41,14 @@ func NewClient(m *Budget, deadlines deadlines, conn net.Conn) *Client {
 	return &Client{Budget: m, deadlines: deadlines, conn: conn}
 }
 
+// NewLocalClient returns a client in the node's own process. The node never waits for it.
+func NewLocalClient(m *Budget) *Client { return NewClient(m, noDeadlines{}, nil) }
+
+type noDeadlines struct{}
+
+func (noDeadlines) SetReadDeadline(time.Time) error  { return nil }
+func (noDeadlines) SetWriteDeadline(time.Time) error { return nil }
+
 // traffic is what goes one way between the node and a client.
 type traffic struct {
 	waiting atomic.Bool // for the client

@@ -20,7 +20,7 @@ func (e *endpoint) document() object {
 			"operationId": f.name, "description": f.doc,
 			"parameters": []any{
 				object{"name": "Idempotency-Key", "in": "header", "schema": text, "description": "Requests with the same key run the function only once."},
-				object{"name": "Prefer", "in": "header", "schema": object{"type": "string", "enum": []string{"respond-async"}}, "description": "Respond immediately, with the URL of the result in the Location header."},
+				f.preferParameter(),
 			},
 			"requestBody": object{"content": f.content()},
 			"responses": responses(object{

@@ -47,6 +47,10 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 	}
 	m := f.runRequest(arguments)
 	m.Id, m.RunTags = r.Header.Get("Idempotency-Key"), tags
+	if PrefersRead(r) {
+		s.runRead(w, r, m)
+		return
+	}
 	later := prefersAsync(r)
 	if !later && !wantsEvents(r) {
 		if call := s.askCall(w, r, "Tasks/Run", m); call != nil {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/api/endpoints"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -33,7 +34,13 @@ func (s *Service) call(w http.ResponseWriter, r *http.Request, holder *guard.Hol
 	if err = cmp.Or(holder.Allow(ctx, method), err); err != nil { // the token may have been revoked while the body arrived
 		return err
 	}
-	m.Id, m.Owner, m.Tags = key, scope.Creator, messages.SubjectTags(scope.Subject)
+	m.Owner, m.Tags = scope.Creator, messages.SubjectTags(scope.Subject)
+	if endpoints.PrefersRead(r) {
+		if responded, err := s.read(w, r, m); responded || err != nil {
+			return err
+		}
+	}
+	m.Id = key
 	// The call must be counted even if the client disconnects now. Submit has its own timeout.
 	accepted, err := s.backend.Submit.call(context.WithoutCancel(ctx), m)
 	if err != nil {
@@ -46,12 +53,33 @@ func (s *Service) call(w http.ResponseWriter, r *http.Request, holder *guard.Hol
 		return err
 	}
 	quota.setCall(key, "")
+	writeOutcome(w, call)
+	return nil
+}
+
+// read responds with the outcome of a read-only method, unless that needs an ordinary call.
+func (s *Service) read(w http.ResponseWriter, r *http.Request, m *messages.RunRequest) (responded bool, err error) {
+	m.Id = r.Header.Get("Idempotency-Key") // TryRead refuses it
+	call, err := s.backend.TryRead(r.Context(), m)
+	if errors.Is(err, messages.Invalid) {
+		return false, errRead
+	} else if err != nil {
+		return false, err
+	}
+	w.Header().Set("Preference-Applied", "read")
+	if call != nil {
+		w.Header().Set(callHeader, call.Id)
+		writeOutcome(w, call)
+	}
+	return call != nil, nil
+}
+
+func writeOutcome(w http.ResponseWriter, call *messages.CallInfo) {
 	if text, ok := outcome(call); ok {
 		writeJSON(w, http.StatusOK, text)
 	} else {
 		writeJSON(w, http.StatusInternalServerError, text)
 	}
-	return nil
 }
 
 // idempotencyKey returns a key that survives the token's renewal, and matches no other holder's call.

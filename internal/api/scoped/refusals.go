@@ -29,6 +29,7 @@ var (
 	errNotJSON   = &refusal{http.StatusBadRequest, "invalid_argument", "the body must be JSON; files are not allowed"}
 	errReserved  = &refusal{http.StatusBadRequest, "invalid_argument", "keys that start with $flow. are not allowed"}
 	errArguments = &refusal{http.StatusBadRequest, "invalid_argument", "the arguments do not match the method's parameters"}
+	errRead      = &refusal{http.StatusBadRequest, "invalid_argument", "a read needs a read-only method, arguments that match its parameters, and no idempotency key"}
 	errOffset    = &refusal{http.StatusBadRequest, "invalid_argument", "the offset is invalid"}
 	errTooLarge  = &refusal{http.StatusRequestEntityTooLarge, "invalid_argument", "the body is larger than 64 KiB"}
 	errGone      = &refusal{http.StatusNotFound, "not_found", "the requested data is no longer stored"}

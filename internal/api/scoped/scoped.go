@@ -33,6 +33,8 @@ type Backend struct {
 	GetCall Method[messages.GetCallRequest, messages.CallInfo]
 	Items   Method[messages.ItemsRequest, messages.ItemsResponse]
 	Watch   Method[messages.WatchActorRequest, messages.WatchActorResponse]
+	// TryRead runs a read-only method without storing a call. It returns nil if the read needs the log.
+	TryRead func(context.Context, *messages.RunRequest) (*messages.CallInfo, error)
 	// TypedRequest returns the request for a call, if its arguments have the declared types.
 	TypedRequest func(ctx context.Context, socket string, arguments *messages.Arguments) (*messages.RunRequest, error)
 }
@@ -83,7 +85,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	header.Set("Access-Control-Expose-Headers", callHeader+", Retry-After")
+	header.Set("Access-Control-Expose-Headers", callHeader+", Preference-Applied, Retry-After")
 	header.Set("Cache-Control", "no-store")
 	header.Set("X-Content-Type-Options", "nosniff")
 	events := &stream{w: w}

@@ -3,6 +3,8 @@ package config
 import (
 	"context"
 
+	"connectrpc.com/connect"
+
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -19,6 +21,8 @@ type Library struct {
 // A Handle gives a program access to its running node.
 type Handle struct {
 	API string // HOST:PORT
+	// Direct is api.API.Direct. It is nil on an external node.
+	Direct func(ctx context.Context, procedure, token string, request connect.AnyRequest) (response any, refusal *messages.ErrorInfo)
 	// Token is like guard.Guard.WorkerToken. It is nil if the network has no secret.
 	Token func(processor, shared string) (token string, end func())
 	// Version returns the node's code as the network has stored it, and its status. Both are nil until then.

@@ -111,6 +111,8 @@ type callInfo struct {
 
 func (i *callInfo) Valid() bool { return i.ID != "" }
 
+func (i *callInfo) Set(id, state, result string) { i.ID, i.State, i.Result = CallID(id), state, result }
+
 // await polls a call until it has completed, and decodes its result.
 func (c *Client) await(ctx context.Context, info callInfo, out any) error {
 	for id := info.ID; ; {
@@ -125,7 +127,7 @@ func (c *Client) await(ctx context.Context, info callInfo, out any) error {
 			return err
 		}
 		info = callInfo{}
-		if err := c.poll(ctx, "Tasks/Result", object{"id": id}, &info); err != nil {
+		if err := c.poll(ctx, "Tasks/Result", object{"id": string(id)}, &info); err != nil {
 			return err
 		}
 	}

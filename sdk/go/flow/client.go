@@ -78,13 +78,13 @@ func (c *Client) request(ctx context.Context, r api.Request, response any) error
 		}
 		r.Parent = a.call.ID
 	}
-	if c.stalls != nil && r.Polls && r.Parent == "" { // a handler keeps waiting, as in production
+	if c.stalls != nil && r.Polls && r.Parent == "" && r.Method != api.ReadMethod { // a handler keeps waiting, as in production
 		return c.pollInTest(ctx, r, response)
 	}
 	return c.transport.Post(ctx, r, response)
 }
 
-// send submits a call with Tasks/Run or Tasks/Submit.
+// send sends a RunRequest to Tasks/Run, Tasks/Submit or Actors/Read.
 func (c *Client) send(ctx context.Context, request api.Request, t target, options []Option) (info callInfo, err error) {
 	o, err := readClientOptions(ctx, t.socket, options)
 	if err != nil {
@@ -96,19 +96,14 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 	if err != nil {
 		return info, err
 	}
-	var members map[string]raw
-	if err := unmarshal(arguments[len(arguments)-1], &members); err != nil {
+	if request.Fields, err = argumentFields(arguments); err != nil {
 		return info, err
 	}
-	positional, named, key := []string{}, map[string]string{}, cmp.Or(o.key, api.NewKey())
-	for _, text := range arguments[:len(arguments)-1] {
-		positional = append(positional, string(text))
+	request.Fields["socket"] = t.socket
+	if request.Method != api.ReadMethod {
+		o.key = cmp.Or(o.key, api.NewKey())
 	}
-	for name, text := range members {
-		named[name] = string(text)
-	}
-	request.Fields = object{"socket": t.socket, "id": key, "positional": positional, "named": named,
-		"priority": o.Priority, "delay": o.Delay, "notBefore": o.NotBefore, "tags": o.Tags, "policy": o.Policy}
+	o.addTo(request.Fields)
 	if a := attemptOf(ctx); a != nil {
 		request.Fields["tracking"], request.Fields["traceparent"] = a.call.Tracking, a.call.Trace
 	}
@@ -118,10 +113,45 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 	if o.RunTags != nil { // an older node refuses these fields
 		request.Fields["runTags"], request.Fields["protectedTags"] = o.RunTags, o.ProtectedTags
 	}
-	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) {
-		err = fmt.Errorf("%w (the call's key is %s)", err, key)
+	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) && o.key != "" {
+		err = fmt.Errorf("%w (the call's key is %s)", err, o.key)
 	}
 	return info, err
+}
+
+// argumentFields returns the fields of a RunRequest for a list that ends with the named arguments.
+func argumentFields(arguments []raw) (object, error) {
+	last := len(arguments) - 1
+	positional := make([]string, last)
+	for i := range positional {
+		positional[i] = string(arguments[i])
+	}
+	if string(arguments[last]) == "{}" {
+		return object{"positional": positional}, nil
+	}
+	var members map[string]raw
+	err := unmarshal(arguments[last], &members)
+	named := map[string]string{}
+	for name, text := range members {
+		named[name] = string(text)
+	}
+	return object{"positional": positional, "named": named}, err
+}
+
+// addTo adds the options that are set to the fields of a RunRequest.
+func (c *callOptions) addTo(fields object) {
+	if c.key != "" {
+		fields["id"] = c.key
+	}
+	if c.Priority != 0 || c.Delay != 0 || c.NotBefore != 0 {
+		fields["priority"], fields["delay"], fields["notBefore"] = int32(c.Priority), c.Delay, c.NotBefore
+	}
+	if c.Tags != nil {
+		fields["tags"] = c.Tags
+	}
+	if c.Policy != nil {
+		fields["policy"] = c.Policy
+	}
 }
 
 func enqueue[Out any](ctx context.Context, c *Client, t target, options []Option) (*Call[Out], error) {

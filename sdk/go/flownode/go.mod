@@ -3,6 +3,7 @@ module github.com/elasticcode/flow/sdk/go/flownode
 go 1.26.0
 
 require (
+	connectrpc.com/connect v1.21.1
 	github.com/elasticcode/flow v0.6.0
 	github.com/elasticcode/flow/sdk/go v0.6.0
 	github.com/jackc/pgx/v5 v5.12.0
@@ -13,7 +14,6 @@ require (
 require (
 	cel.dev/cel-go v0.33.4 // indirect
 	cel.dev/expr v0.25.2 // indirect
-	connectrpc.com/connect v1.21.1 // indirect
 	dario.cat/mergo v1.0.0 // indirect
 	filippo.io/age v1.4.0 // indirect
 	filippo.io/hpke v0.4.0 // indirect

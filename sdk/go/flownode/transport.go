@@ -20,25 +20,24 @@ const (
 // An opening is one run of the node, which can restart itself.
 type opening struct {
 	config.Handle
-	authorization atomic.Pointer[string]
+	issued atomic.Pointer[string]
 }
 
-// authorize returns the header for the processor's account. It is empty if the network needs none.
-func (o *opening) authorize() (string, error) {
-	if header := o.authorization.Load(); header != nil {
-		return *header, nil
+// token returns the token of the processor's account. It is empty if the network needs none.
+func (o *opening) token() (string, error) {
+	if token := o.issued.Load(); token != nil {
+		return *token, nil
 	}
 	code, _ := o.Version()
 	if code.GetProcessor() == "" {
 		return "", errors.New("the node has not joined its network yet")
 	}
-	header := ""
+	token := ""
 	if o.Token != nil {
-		token, _ := o.Token(code.Processor, "flownode") // it lasts as long as the node
-		header = "Bearer " + token
+		token, _ = o.Token(code.Processor, "flownode") // it lasts as long as the node
 	}
-	o.authorization.Store(&header)
-	return header, nil
+	o.issued.Store(&token)
+	return token, nil
 }
 
 // transport sends the client's requests to its own node, as the processor's account.
@@ -55,16 +54,21 @@ func newTransport() *transport {
 	return &transport{http: http.Transport{MaxIdleConnsPerHost: 256, IdleConnTimeout: 30 * time.Second, DisableCompression: true}}
 }
 
-func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+// begin counts a request until end is called.
+func (t *transport) begin() (end func()) {
 	t.open.Add(1)
-	defer func() {
+	return func() {
 		t.lastEnded.Store(time.Now().UnixNano())
 		t.open.Add(-1)
-	}()
+	}
+}
+
+func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer t.begin()()
 	o := t.current.Load()
-	header, err := "", api.ErrStopped
+	token, err := "", api.ErrStopped
 	if !t.stopped.Load() {
-		header, err = o.authorize()
+		token, err = o.token()
 	}
 	if err != nil {
 		if r.Body != nil {
@@ -74,8 +78,8 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	r = r.Clone(r.Context())
 	r.URL.Host, r.Host = o.API, o.API
-	if r.Header.Del("Authorization"); header != "" {
-		r.Header.Set("Authorization", header)
+	if r.Header.Del("Authorization"); token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	return t.http.RoundTrip(r)
 }

@@ -28,6 +28,9 @@ var (
 var kinds = map[string]error{"NOT_FOUND": ErrNotFound, "CONFLICT": ErrConflict, "DENIED": ErrDenied, "EXHAUSTED": ErrFull, "GONE": ErrGone,
 	"INTERNAL": errInternal, "UNAVAILABLE": ErrUnreachable, "NOT_LEADER": ErrUnreachable, "DEADLINE": ErrUnreachable}
 
+// ErrNeedsCall means that a node is too old for a read, or that the read takes longer than one request.
+var ErrNeedsCall = Errorf(ErrInvalid, "the read needs an ordinary call")
+
 // ErrStopped is an ErrUnreachable that is not retried. The client of package flownode has only its own node.
 var ErrStopped = Errorf(ErrUnreachable, "this program's node has stopped; calls that it has accepted continue when a node runs again")
 
@@ -35,6 +38,7 @@ type requestError struct {
 	kind       error
 	message    string
 	retryAfter time.Duration
+	needsCall  bool // as the response to a read, it means ErrNeedsCall
 }
 
 func (e *requestError) Error() string { return "flow: " + e.message }
@@ -45,30 +49,44 @@ func Errorf(kind error, format string, args ...any) error {
 	return &requestError{kind: kind, message: fmt.Sprintf(format, args...)}
 }
 
+func needsCall(err error) bool {
+	var e *requestError
+	return errors.As(err, &e) && e.needsCall
+}
+
+// ErrorInfo is a node's description of an error.
+type ErrorInfo struct{ Kind, Op, Subject, Reason, Hint string }
+
+// Err returns the error. A retry waits for at least retryAfter.
+func (i ErrorInfo) Err(retryAfter time.Duration) error {
+	message := strings.TrimPrefix(strings.TrimSpace(i.Op+" "+i.Subject)+": "+i.Reason, ": ")
+	if i.Hint != "" {
+		message += "; " + i.Hint
+	}
+	return &requestError{cmp.Or(kinds[i.Kind], ErrInvalid), message, retryAfter, i.Kind == "DEADLINE"}
+}
+
 // errorOf returns the error in a response of a node or a proxy.
 func errorOf(from string, response *http.Response) error {
 	text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	var body struct {
 		Message string
-		Details []struct {
-			Debug struct{ Kind, Op, Subject, Reason, Hint string }
-		}
+		Details []struct{ Debug ErrorInfo }
 	}
 	_ = json.Unmarshal(text, &body) // a proxy's page is not JSON
 	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
-	e := &requestError{ErrUnreachable, fmt.Sprintf("%s: %s: %.500s", from, response.Status, cmp.Or(body.Message, string(text))), time.Duration(seconds) * time.Second}
+	e := &requestError{ErrUnreachable, fmt.Sprintf("%s: %s: %.500s", from, response.Status, cmp.Or(body.Message, string(text))), time.Duration(seconds) * time.Second,
+		response.StatusCode == http.StatusGatewayTimeout}
 	switch status := response.StatusCode; {
 	case len(body.Details) > 0 && body.Details[0].Debug.Kind != "":
-		info := body.Details[0].Debug
-		e.kind, e.message = cmp.Or(kinds[info.Kind], ErrInvalid), strings.TrimPrefix(strings.TrimSpace(info.Op+" "+info.Subject)+": "+info.Reason, ": ")
-		if info.Hint != "" {
-			e.message += "; " + info.Hint
-		}
+		return body.Details[0].Debug.Err(e.retryAfter)
 	case status == http.StatusTooManyRequests:
 		e.kind = ErrFull
 	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
 		e.kind = ErrDenied
-	case status == http.StatusNotImplemented, status < 499 && status != http.StatusRequestTimeout:
+	case status == http.StatusNotImplemented, status == http.StatusNotFound:
+		e.kind, e.needsCall = ErrInvalid, true
+	case status < 499 && status != http.StatusRequestTimeout:
 		e.kind = ErrInvalid
 	}
 	return e

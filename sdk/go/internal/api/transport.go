@@ -96,6 +96,20 @@ type Request struct {
 	Polls  bool   // the node waits before it responds
 }
 
+// ReadMethod runs a read-only method without storing a call.
+const ReadMethod = "Actors/Read"
+
+// A CallResponse receives the JSON of flow.v1.CallInfo, or only the fields that most calls need.
+type CallResponse interface {
+	Set(id, state, result string)
+}
+
+// Direct is a Config.Transport whose node is in the same process.
+type Direct interface {
+	// Direct makes one attempt without HTTP. If served is false, it has done nothing.
+	Direct(ctx context.Context, r Request, response CallResponse) (served bool, err error)
+}
+
 // Post sends a request, and decodes its response. If the response has a method Valid, that method
 // keeps a proxy's own page from counting as success.
 func (t *Transport) Post(ctx context.Context, r Request, response any) error {
@@ -104,23 +118,39 @@ func (t *Transport) Post(ctx context.Context, r Request, response any) error {
 		limit := responseTimeout
 		if r.Polls {
 			r.Fields["timeout"], limit = wait.Milliseconds(), limit+wait
+		}
+		err := e.post(ctx, r, limit, response)
+		if r.Method != ReadMethod {
 			wait = time.Second // a short poll also succeeds behind a proxy that cuts off slow responses
+		} else if err != nil && needsCall(err) {
+			return ErrNeedsCall
 		}
-		text, err := json.Marshal(r.Fields)
-		if err != nil {
-			return Errorf(ErrInvalid, "%v", err)
-		}
-		header := http.Header{"Content-Type": {"application/json"}}
-		if r.Parent != "" {
-			header.Set("Flow-Parent", r.Parent)
-		}
-		received, err := e.send(ctx, http.MethodPost, "/flow.v1."+r.Method, header, bytes.NewReader(text), limit+time.Duration(len(text))*slowestByte)
-		if err != nil {
+		return err
+	})
+}
+
+// post makes one attempt.
+func (e endpoint) post(ctx context.Context, r Request, limit time.Duration, response any) error {
+	direct, _ := e.http.(Direct)
+	if call, ok := response.(CallResponse); ok && direct != nil {
+		if served, err := direct.Direct(ctx, r, call); served {
 			return err
 		}
-		defer received.Body.Close()
-		return decode(received.Body, response)
-	})
+	}
+	text, err := json.Marshal(r.Fields)
+	if err != nil {
+		return Errorf(ErrInvalid, "%v", err)
+	}
+	header := http.Header{"Content-Type": {"application/json"}}
+	if r.Parent != "" {
+		header.Set("Flow-Parent", r.Parent)
+	}
+	received, err := e.send(ctx, http.MethodPost, "/flow.v1."+r.Method, header, bytes.NewReader(text), limit+time.Duration(len(text))*slowestByte)
+	if err != nil {
+		return err
+	}
+	defer received.Body.Close()
+	return decode(received.Body, response)
 }
 
 func decode(body io.Reader, response any) error {

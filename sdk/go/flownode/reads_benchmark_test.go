@@ -1,0 +1,245 @@
+package flownode_test
+
+// This file and export_test.go are also compiled in an older release.
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/sdk/go/flow"
+)
+
+var (
+	baseline   = flag.String("baseline", "", "a checkout of release 0.5.0, for BenchmarkReads")
+	operations = flag.Int("operations", 2000, "operations in each round of BenchmarkReads")
+	serveLoads = flag.Bool("serve-loads", false, "makes BenchmarkReads run the loads that its input names")
+)
+
+// concurrently calls op with the numbers below n.
+func concurrently(n, callers int, op func(int)) {
+	var next atomic.Int64
+	var all sync.WaitGroup
+	for range callers {
+		all.Go(func() {
+			for i := int(next.Add(1)); i <= n; i = int(next.Add(1)) {
+				op(i - 1)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// logEntries returns the number of entries that a server has added to all its logs.
+func logEntries(t testing.TB, api string) (sum float64) {
+	_, metrics := get(api + "/metrics")
+	for line := range strings.Lines(metrics) {
+		if strings.HasPrefix(line, "flow_group_last_index") {
+			sum += must(strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndex(line, " "):]), 64))
+		}
+	}
+	if sum == 0 {
+		t.Fatal("the metrics lack flow_group_last_index")
+	}
+	return sum
+}
+
+type timeline struct {
+	N    int
+	Rows []timelineRow `json:",omitempty"`
+}
+
+type timelineRow struct {
+	By, Text string
+	At       int
+}
+
+const (
+	grow = flow.Method[int, int]("t.Timeline.grow")
+	size = flow.Method[none, int]("t.Timeline.size")
+)
+
+// A readBench is an embedded server with loads.
+type readBench struct {
+	node
+	overHTTP    *flow.Client
+	activations atomic.Int64 // of the actors whose IDs start with "slow"
+}
+
+func newReadBench(b *testing.B) *readBench {
+	r := new(readBench)
+	r.node = start(b, serverConfig(b),
+		flow.HandleActor(func(_ *timeline, _ context.Context, id string) error {
+			if strings.HasPrefix(id, "slow") {
+				r.activations.Add(1)
+				time.Sleep(50 * time.Millisecond)
+			}
+			return nil
+		}, nil),
+		flow.HandleMethod(grow, func(s *timeline, _ *flow.Tx, rows int) (int, error) {
+			for s.N++; len(s.Rows) < rows; {
+				s.Rows = append(s.Rows, timelineRow{"someone", strings.Repeat("words ", 18), len(s.Rows)})
+			}
+			return s.N, nil
+		}),
+		flow.HandleMethod(size, func(s *timeline, _ *flow.Tx, _ none) (int, error) { return s.N, nil }, flow.ReadOnly()))
+	r.overHTTP = must(r.NewClient(true, 0))
+	concurrently(1000, 64, func(i int) { writeActor(r.Client, strconv.Itoa(i)) })
+	concurrently(100, 64, func(i int) { must(grow.Run(b.Context(), r.Client, "large"+strconv.Itoa(i), 100)) })
+	return r
+}
+
+func writeActor(c *flow.Client, id string) { must(grow.Run(context.Background(), c, id, 0)) }
+
+// readActor uses an ordinary call in a release without Read.
+func readActor(c *flow.Client, id string) {
+	n := 0
+	if m, ok := any(size).(interface {
+		Read(context.Context, *flow.Client, string, none) (int, error)
+	}); ok {
+		n = must(m.Read(context.Background(), c, id, none{}))
+	} else {
+		n = must(size.Run(context.Background(), c, id, none{}))
+	}
+	if n == 0 {
+		panic("the actor has no state")
+	}
+}
+
+func cpuTime() time.Duration {
+	var u syscall.Rusage
+	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// cost returns the CPU microseconds of each operation of a load, including those of its caller.
+func (r *readBench) cost(load string) float64 {
+	client, op, n, prefix, actors := r.Client, readActor, *operations, "", 1000
+	if strings.Contains(load, "http") {
+		client = r.overHTTP
+	}
+	if strings.Contains(load, "write") {
+		op = writeActor
+	}
+	if strings.Contains(load, "14KB") {
+		n, prefix, actors = n/4, "large", 100
+	}
+	runtime.GC()
+	before := cpuTime()
+	concurrently(n, 64, func(i int) { op(client, prefix+strconv.Itoa(i%actors)) })
+	return float64((cpuTime() - before).Microseconds()) / float64(n)
+}
+
+// countActivations runs 200 operations on a new actor, of which 90% are reads.
+func (r *readBench) countActivations() float64 {
+	before := r.activations.Load()
+	id := fmt.Sprint("slow", before)
+	writeActor(r.Client, id)
+	concurrently(200, 8, func(i int) {
+		if i%10 == 0 {
+			writeActor(r.Client, id)
+		} else {
+			readActor(r.Client, id)
+		}
+	})
+	return float64(r.activations.Load() - before)
+}
+
+// writerP99 returns the 99th percentile of a writer's latency, while others read its actor without a pause.
+func (r *readBench) writerP99(readers int) float64 {
+	var done atomic.Bool
+	latencies := make([]time.Duration, *operations/10)
+	concurrently(readers+1, readers+1, func(caller int) {
+		for caller < readers && !done.Load() {
+			readActor(r.Client, "0")
+		}
+		for i := 0; caller == readers && i < len(latencies); i++ {
+			start := time.Now()
+			writeActor(r.Client, "0")
+			latencies[i] = time.Since(start)
+		}
+		done.Store(true)
+	})
+	slices.Sort(latencies)
+	return float64(latencies[(len(latencies)-1)*99/100])
+}
+
+// launchBaseline starts this benchmark in the older release, and returns its method cost.
+func launchBaseline(b *testing.B) (cost func(load string) float64) {
+	root, replaced := must(filepath.Abs(*baseline)), map[string]string{}
+	dir, program, overlay := filepath.Join(root, "sdk/go/flownode"), filepath.Join(root, "bin/reads.test"), filepath.Join(b.TempDir(), "overlay.json")
+	for _, name := range []string{"export_test.go", "reads_benchmark_test.go"} {
+		replaced[filepath.Join(dir, name)] = must(filepath.Abs(name))
+	}
+	must(0, os.WriteFile(overlay, must(json.Marshal(map[string]any{"Replace": replaced})), 0o600))
+	build := exec.Command("go", "test", "-C", dir, "-c", "-vet=off", "-overlay", overlay, "-o", program)
+	build.Env = originalEnvironment
+	if out, err := build.CombinedOutput(); err != nil {
+		b.Fatalf("%v: %s", err, out)
+	}
+	c := exec.Command(program, "-test.run=^$", "-test.bench=^BenchmarkReads$", "-test.benchtime=1x", "-serve-loads", fmt.Sprint("-operations=", *operations))
+	c.Stderr = os.Stderr
+	input, output := must(c.StdinPipe()), bufio.NewScanner(must(c.StdoutPipe()))
+	must(0, c.Start())
+	b.Cleanup(func() { input.Close(); c.Wait() })
+	return func(load string) float64 {
+		for fmt.Fprintln(input, load); output.Scan(); {
+			if text, ok := strings.CutPrefix(output.Text(), "cost "); ok {
+				return must(strconv.ParseFloat(text, 64))
+			}
+		}
+		b.Fatal("the baseline has exited")
+		return 0
+	}
+}
+
+// originalEnvironment has Go's settings, which TestMain hides.
+var originalEnvironment = os.Environ()
+
+// BenchmarkReads compares the CPU time of actors' methods with that of stored calls in release 0.5.0.
+// It reports the median round.
+func BenchmarkReads(b *testing.B) {
+	if *serveLoads {
+		for r, input := newReadBench(b), bufio.NewScanner(os.Stdin); input.Scan(); {
+			fmt.Println("cost", r.cost(input.Text()))
+		}
+		return
+	}
+	if *baseline == "" {
+		b.Skip("it needs the flag -baseline")
+	}
+	oldCost, r, rounds := launchBaseline(b), newReadBench(b), map[string][]float64{}
+	add := func(unit string, value float64) { rounds[unit] = append(rounds[unit], value) }
+	for b.Loop() {
+		for _, loads := range [][]string{{"write", "write-http"}, {"read", "read-http"}, {"read-14KB"}} {
+			old := oldCost(loads[0]) // that release always uses HTTP
+			for _, load := range loads {
+				before := logEntries(b, r.Address())
+				add(load+"-ratio", r.cost(load)/old)
+				if load == "read" {
+					add("entries/read", (logEntries(b, r.Address())-before)/float64(*operations))
+				}
+			}
+		}
+		add("writer-p99-ratio", r.writerP99(8)/r.writerP99(0))
+	}
+	b.ReportMetric(r.countActivations(), "activations") // last, because slow activations change where a class runs
+	for unit, values := range rounds {
+		slices.Sort(values)
+		b.ReportMetric(values[len(values)/2], unit)
+	}
+}
