@@ -137,6 +137,26 @@ class Run:
         request = {"id": _client.new_key(), "socket": f"{self.project.language}.{action['request']}", "data": "[]", **action["with"]}
         self.calls["main"] = Result(_client.current().ask("Tasks/Submit", request)["id"])
 
+    def do_read(self, action: Action) -> None:
+        socket, arguments = f"{self.project.language}.{action['read']}", [action[key] for key in ("actor", "with") if key in action]
+        if "fields" in action:
+            _client.current().ask("Actors/Read", {"socket": socket, "data": json.dumps(arguments), **action["fields"]})
+            return
+
+        def stored() -> set[str]:
+            return {call["id"] for call in _client.current().ask("Tasks/ListCalls", {"socket": socket, "rows": 1000}).get("calls", ())}
+
+        def read() -> bool:
+            before = stored()
+            try:
+                outcome = {"returns": Socket(socket).read(*arguments)}
+            except RemoteError as error:
+                outcome = {"raises": short(error.type)}
+            expect(outcome, {key: action[key] for key in ("returns", "raises") if key in action})
+            return not action.get("unstored") or stored() <= before
+
+        until(read)  # a read becomes a call while a worker starts
+
     def do_write(self, action: Action) -> None:
         with self.log.open("a") as file:
             file.write(action["write"] + "\n")

@@ -8,6 +8,7 @@ const TASKS = {
   flaky: { retries: 2, retryDelay: "1h" },
   fail: { retries: 0 },
   count_up: {},
+  read_counter: {},
   meet: {},
   nap: { retries: 0 },
   own_snooze: { retries: 0 },
@@ -27,6 +28,7 @@ const ACTORS = {
   Board: { record: { retries: 0 }, top: { kind: "readonly" }, clear: {} },
   Counter: {
     add: { retries: 0 }, meet: {}, read: { kind: "readonly" }, reset_later: {}, reset: {}, add_approved: { kind: "durable" },
+    misread: { kind: "readonly" }, add_and_read: {},
     add_later: {}, charge: { retries: 0, afterRetries: "stall" }, read_tags: {},
   },
   Holder: { hold: { sharedLimit: "single" } },

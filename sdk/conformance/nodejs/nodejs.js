@@ -125,6 +125,19 @@ export async function mutate(values) {
   return call("nodejs.echo", values);
 }
 
+// Reads
+
+/** @task @param {string} id */
+export function read_counter(id) {
+  return network.module("nodejs").Counter.get(id).read.read();
+}
+
+/** @durable @param {string} id */
+export async function read_in_step(id) {
+  const error = await read_counter(id).catch((thrown) => thrown);
+  return error instanceof Refused ? step("read", () => read_counter(id)) : "not refused";
+}
+
 // State
 
 /** @actor */
@@ -172,6 +185,18 @@ export class Counter {
   /** @readonly */
   read() {
     return this.total;
+  }
+
+  /** @readonly @param {number} amount */
+  misread(amount) {
+    this.total += amount;
+    if (!amount) throw new Declined("declined");
+  }
+
+  /** @param {string} other */
+  add_and_read(other) {
+    this.total++;
+    return read_counter(other);
   }
 
   /** @param {number} amount */

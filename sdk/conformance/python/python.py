@@ -145,6 +145,22 @@ async def mutate(values: list[int]) -> Any:
     return await _call("echo", values)
 
 
+# Reads
+
+
+@task
+async def read_counter(id: str) -> Any:
+    return await Socket("python.Counter.read").aread(id)
+
+
+@durable
+async def read_in_step(id: str) -> Any:
+    try:
+        return ["not refused", Socket("python.Counter.read").read(id)]
+    except Refused:
+        return await step("read", lambda: Socket("python.Counter.read").read(id))
+
+
 # State
 
 
@@ -190,6 +206,16 @@ class Counter:
     @readonly
     def read(self) -> int:
         return self.total
+
+    @readonly
+    def misread(self, amount: int) -> None:
+        self.total += amount
+        if not amount:
+            raise Declined()
+
+    def add_and_read(self, other: str) -> Any:
+        self.total += 1
+        return Socket("python.Counter.read").read(other)
 
     def add_later(self, amount: int) -> int:
         self.total += amount

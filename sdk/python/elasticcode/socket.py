@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, Literal, TypeVar, over
 
 from . import _hints, _worker
 from ._background import _mux, _outbox
-from ._calls import _children, _dispatch, _tables, _transactions
+from ._calls import _children, _dispatch, _reads, _tables, _transactions
 from ._results import _answers
 from ._results._declared import Declared
 from ._results._events import Event, outgoing
@@ -165,6 +165,21 @@ class Socket(Sockets, Generic[P, R]):
         return self._typed(_dispatch.run(request, data)).get()
 
     __call__ = run
+
+    def read(self, *a: P.args, **k: P.kwargs) -> R:
+        """Runs an actor's `@readonly` method on the latest committed state, and returns its value or raises its exception.
+
+        Unlike `run()`, it stores no call, so it has no options or retries. It becomes an ordinary call if the network
+        needs its log for it, or if it takes over 20 seconds. Tasks, methods and steps can read. Durable code cannot.
+        """
+        _reads.check(self._options, self._policy)
+        request, data, _ = _editions.within(self._enqueue_timeout, self._request, a, k)
+        return self._typed(_reads.read(request, data)).get()
+
+    async def aread(self, *a: P.args, **k: P.kwargs) -> R:
+        """Like `read()`, without blocking the event loop."""
+        _reads.check(self._options, self._policy)
+        return await self._typed(await _reads.aread(*self._request(a, k)))
 
     def enqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Sends a call, and returns as soon as the call is durable, without waiting for its result.

@@ -28,6 +28,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Callable
 
+from ._calls._reads import not_read_only
 from ._renames import as_attributes
 from ._results._events import name_of, outgoing
 from ._testing import _answers, _attempts, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
@@ -38,7 +39,7 @@ from ._testing._node import Node, node
 from ._testing._payloads import Refusal, answer_of, arguments_of
 from ._testing._recordings import replay
 from ._testing._records import Document, LocalCall
-from ._testing._sockets import Functions, Method, by_socket, is_durable, settings_by_socket
+from ._testing._sockets import Functions, Method, by_socket, is_durable, is_readonly, settings_by_socket
 from ._transport import _client, _encoding
 from ._values._time import milliseconds
 from .actors import Actor
@@ -113,6 +114,8 @@ class Local(_client.Here):
             return _subjects.create_token(request, self.functions)
         if method == "Actors/Watch":
             return scheduler.notifications((request["class"], request["actorId"]), request["offset"], wait)
+        if method == _client.READ:
+            return self._read(request)
         if method == "Actors/Find":
             scheduler.catch_up()
             return scheduler.indexes(request["class"]).find(request)
@@ -165,6 +168,16 @@ class Local(_client.Here):
         if keyed[socket][0] != content:
             raise Refused(f"the key {key} was used for another call with a different function or arguments; use a new idempotency key")
         return _info(keyed[socket][1])
+
+    def _read(self, request: Mapping[str, Any]) -> dict[str, Any]:
+        function = self.functions.get(request["socket"])
+        if function is not None and not (isinstance(function, Method) and is_readonly(function)):
+            raise not_read_only(request["socket"])
+        call = self._submit({**request, "blocking": True, "policy": {"retries": 0, "after_retries": "fail"}})
+        if call.outcome is not None and self._scheduler.plan is None:  # a crash test reports every call
+            with self._scheduler.lock:
+                del self._scheduler.calls[call.id]
+        return _info(call)
 
     def _submit(self, request: Mapping[str, Any]) -> LocalCall:
         if "workflow" in request:

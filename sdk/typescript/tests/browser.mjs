@@ -23,7 +23,7 @@ function script(...responses) {
   const requests = [];
   let tokens = 0;
   globalThis.fetch = async (url, { headers, body, signal }) => {
-    requests.push({ url, body, signal, token: headers.Authorization.at(-1), key: headers['Idempotency-Key'] });
+    requests.push({ url, body, signal, token: headers.Authorization.at(-1), key: headers['Idempotency-Key'], prefer: headers.Prefer });
     const response = responses.shift() ?? new Error('unexpected request');
     if (response instanceof Error) throw response;
     return response;
@@ -86,4 +86,10 @@ test('the events of a call end with its outcome', async () => {
   assert.deepEqual(all, [['item', 0], ['progress', {}], ['result', 5]]);
   assert.match(sent('url')[1], /offset=1$/);
   await assert.rejects(target.result(), { code: 'cancelled', message: 'call c was cancelled' });
+});
+
+test('a read has a preference instead of a key', async () => {
+  const { target, sent } = script(offline, json(200, 7), json(200, 8));
+  assert.deepEqual([await target.methods.count.read('tea'), await target.methods.count('tea')], [7, 8]);
+  assert.deepEqual([sent('prefer'), sent('key').map(Boolean), sent('body')[0]], [['read', 'read', undefined], [false, false, true], '["tea"]']);
 });

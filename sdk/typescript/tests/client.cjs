@@ -308,3 +308,39 @@ test('deadlines, snoozes and limits check their input', async (t) => {
   for (const options of ['1m', { after: -1 }, { after: NaN }, { after: null }, { after: '3651d' }, { after: 1, pause: true }, { after: 1, puase: 'key' }]) assert.throws(() => new sdk.Snooze(options));
   for (const members of ['llm', { name: 'a b' }, { name: 'a', concurrency: NaN }, { name: 'a', rate: '1/s' }]) assert.throws(() => new sdk.Limit(members));
 });
+
+const SEVEN = { id: 'c', state: 'finished', result: '7' };
+const TOO_OLD = [404, '{"code":"unimplemented","message":"path not found"}'];
+const listed = (kind) => ({ objects: [{ name: 'shop.Cart.count', socket: { kind } }] });
+
+/** Returns the method of an actor on a node with these responses. */
+async function scriptedMethod(t, ...responses) {
+  const node = await fakeNode(t, () => responses.shift());
+  return { ...node, count: sdk.connect(node.address).module('shop').Cart.get('ada').count };
+}
+
+test('a read has no key or options, and is repeated after a failure', async (t) => {
+  const { count, requests } = await scriptedMethod(t, undefined, [503, ''], {}, SEVEN);
+  for (const options of [{ key: 'k' }, { delay: 1 }, { tags: { a: 1 } }, { retries: 0 }]) await assert.rejects(count.options(options).read(), sdk.Refused);
+  assert.equal(await count.read(1), 7);
+  assert.deepEqual(requests.map(({ method, id, data, timeout }) => [method, id, data, timeout]), Array(4).fill(['Actors/Read', undefined, '["ada",1]', 20_000]));
+});
+
+test('a read becomes a call on an old node or after a timeout, if its method is read-only', async (t) => {
+  for (const first of [TOO_OLD, [504, '{"details":[{"debug":{"kind":"DEADLINE"}}]}']]) {
+    const { count, requests } = await scriptedMethod(t, first, listed('FUNCTION_READONLY_METHOD'), SEVEN, first, listed('FUNCTION_METHOD'), first, {});
+    assert.equal(await count.read(), 7);
+    await assert.rejects(count.read(), /not a read-only method/);
+    await assert.rejects(count.read(), sdk.NotFound);
+    assert.equal(requests.filter(({ method, id }) => method === 'Tasks/Run' && id).length, 1);
+  }
+});
+
+test('aborting a read closes its connection', async (t) => {
+  const [{ count, next, requests }, stop] = [await scriptedMethod(t, HANG), new AbortController()];
+  const rejected = assert.rejects(count.options({ signal: stop.signal }).read(), /enough/);
+  const { response } = await next();
+  stop.abort(new Error('enough'));
+  await Promise.all([rejected, once(response, 'close')]);
+  assert.equal(requests.length, 1);
+});

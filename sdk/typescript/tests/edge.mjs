@@ -69,3 +69,14 @@ test('a call has its run tags and its trace', async () => {
   await socket.options({ runTags: { tenant: 'acme' } }).enqueue();
   assert.deepEqual([sent('runTags'), sent('traceparent')], [[['tenant=acme']], ['traced']]);
 });
+
+test('a read has no key, and becomes a call on an old node', async () => {
+  const seven = () => json(200, { id: 'c', state: 'finished', result: '7' });
+  const old = (/** @type {string} */ kind) => [json(404, { code: 'unimplemented' }), json(200, { objects: [{ name: 'shop.Cart.count', socket: { kind } }] })];
+  const { flow, sent } = script(offline, seven(), ...old('FUNCTION_READONLY_METHOD'), seven(), ...old('FUNCTION_METHOD'));
+  const { count } = flow.get('shop.Cart').get('ada');
+  assert.deepEqual([await count.read(), await count.read()], [7, 7]);
+  await assert.rejects(count.read(), /not a read-only method/);
+  await assert.rejects(count.options({ key: 'k' }).read(), /option key/);
+  assert.equal(sent('url').map((url, i) => url.split('/').pop() + (sent('id')[i] ? '+key' : '')).join(' '), 'Read Read Read List Run+key Read List');
+});

@@ -18,16 +18,17 @@ from typing import Any, Callable
 
 from .. import _worker
 from .._transport import _client
-from .._transport._client import Network
+from .._transport._client import Network, Request
 from ..errors import FlowError, Full, Refused
 from . import _outbox, _process
 from ._failures import Failures, log
 from ._group import Group, Listener, burst, notify
-from ._loop import Loop, start_thread
+from ._loop import Exchange, Limit, Loop, Outcome, start_thread
 from ._outbox import Lane, Outbox
 from ._prefetch import Prefetcher
 from ._waits import Waits
 
+_MAX_EXCHANGES = 128  # connections that exchange() uses at a time
 _CANCEL_INTERVAL = 1.0  # seconds after which a waiting thread of a pooled worker can receive its cancellation
 _KEEPER_INTERVAL = 0.02  # seconds between the keeper's checks, and so the most by which it delays an exit
 _EXIT_NOTICE = 2.0  # seconds of waiting at exit before that is logged
@@ -57,6 +58,8 @@ class Mux:
         self.threadless = False  # the I/O thread could not start, so waiting threads run the loop
         self._loop: Loop | None = None
         self._driver = threading.Lock()
+        self._exchanges = Limit(_MAX_EXCHANGES)
+        self._method_exchanges = Limit(_MAX_EXCHANGES)  # separate, because the others may be waiting for those methods
         self._io_thread = 0
         self._joins = True  # the process joins its threads at exit
         self._keeping = False  # the keeper thread runs
@@ -131,6 +134,25 @@ class Mux:
 
             loop.call_soon(poll)
         return future
+
+    async def exchange(self, request: Request) -> dict[str, Any]:
+        """Sends a request from the I/O thread, and returns the response. A cancellation closes its connection."""
+        future, loop = self.future(), self._started()
+
+        def done(outcome: Outcome) -> None:
+            with contextlib.suppress(RuntimeError):  # the event loop is closed
+                future.get_loop().call_soon_threadsafe(lambda: None if future.done() else future.set_result(outcome))
+
+        exchange = Exchange(loop, request, done, self._exchanges if _worker.scope.get() is None else self._method_exchanges)
+        loop.call_soon(exchange.start)
+        try:
+            outcome: Outcome = await future
+        except BaseException:
+            loop.call_soon(exchange.cancel)
+            raise
+        if isinstance(outcome, FlowError):
+            raise outcome
+        return outcome
 
     def call_back(self, callback: Callable[[], object]) -> None:
         """Runs a user's callback on the callback thread, where it cannot stall the I/O thread."""

@@ -35,6 +35,8 @@ _LEGACY_TIMEOUT = 60.0  # seconds until Tasks/Send and Tasks/Wait are tried agai
 # The field that a successful response must have. A proxy's own page must never count as success.
 _REQUIRED = {"Tasks/Run": "id", "Tasks/Submit": "id", "Tasks/SubmitBatch": "first", "Tasks/Send": "results", "Workflows/Rerun": "id", "Tasks/Result": "state"}
 _CREATES_CALLS = frozenset(_REQUIRED) - {"Tasks/Result"}
+READ = "Actors/Read"
+_REQUIRED[READ] = "id"
 # The waits that have no timeout of the user's. The callers of Tasks/Result handle a node's timeout themselves.
 _POLLS = ("Generators/Items", "Workflows/Members", "Actors/Watch")
 
@@ -303,11 +305,13 @@ class Request:
             return answer
         if 300 <= status < 400:
             return self._redirect(status, response.headers.get("location", ""))
-        if status in (404, 501) and self.method in ("Tasks/GetEdition", "Tasks/ExpectSocket") and not (isinstance(answer, dict) and answer.get("code") == "not_found"):
+        if status in (404, 501) and self.method in ("Tasks/GetEdition", "Tasks/ExpectSocket", READ) and not (isinstance(answer, dict) and answer.get("code") == "not_found"):
             raise Unsupported(f"the node at {url} does not support the API method {self.method}")
         if status in (404, 501) and self.method in ("Tasks/Send", "Tasks/Wait"):
             self.network._legacy_until = time.monotonic() + _LEGACY_TIMEOUT
             raise Unsupported(f"the node at {url} does not support the API method {self.method}")
+        if status == 504 and self.method == READ:  # from the node or a proxy
+            raise Timeout(f"{url}: the read timed out (limit {self._wait:g} s)")
         delay = response.headers.get("retry-after", "")
         retry_after = float(delay) if delay.isdecimal() else 0.0
         if isinstance(answer, dict) and answer.get("code") in _CODES:
@@ -330,7 +334,7 @@ class Request:
             return self._retry(Unreachable(str(error)), error._retry_after, from_node=True)
         if error._actor_full and not (self.waits_for_room or self.uncertain):
             raise error
-        if isinstance(error, Full) and (creates or retry_after):
+        if isinstance(error, Full) and (creates or retry_after or self.method == READ):
             return self._retry(error, error._retry_after or retry_after, from_node=True)
         raise error
 
@@ -373,7 +377,7 @@ class Request:
 
     def _shorten_wait(self) -> None:
         """Makes a long poll short, so that it also succeeds behind a proxy that cuts off slow responses."""
-        if self._wait > 1 and "timeout" in self._fields and self.method not in _CREATES_CALLS:
+        if self._wait > 1 and "timeout" in self._fields and self.method not in _CREATES_CALLS and self.method != READ:
             self._set_wait(1.0)
 
     def _set_wait(self, wait: float) -> None:
