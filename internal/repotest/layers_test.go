@@ -33,7 +33,7 @@ var layers = []layer{
 
 	// Servers and clients share these libraries.
 	{name: "formats", imports: "messages", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
-		internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
+		internal/code/compare internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},

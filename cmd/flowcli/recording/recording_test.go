@@ -103,7 +103,7 @@ func TestArgumentsMustFitTheParameters(t *testing.T) {
 }
 
 func TestStateIsComparedWithTheDefaults(t *testing.T) {
-	got := CompareState(`{"items":{},"total":{"$flow.float":"NaN"},"owner":"ada","old":1,"_private":1}`, `{"items":[],"total":0,"owner":null,"new":1}`)
+	got := CompareState(`{"items":{},"total":{"$flow.float":"NaN"},"owner":"ada","old":1,"_private":1}`, `{"items":[],"total":0,"owner":null,"new":1}`, nil)
 	want := []Attribute{{"items", "items is an object, but now starts as a list", true}, {"old", "old is stored, but the constructor does not set it", false}}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -233,11 +233,9 @@ func (s *Session) TypeMisfit(ctx context.Context, r *messages.Recording, f *Func
 	return reason, err
 }
 
-// StateMisfit returns why a state does not have the types that the class of a method declares, or "".
+// StateMisfit returns why a state cannot be loaded by the class of a method, or "".
 func (s *Session) StateMisfit(ctx context.Context, method, state string) (reason string, err error) {
-	if s.hasTypes() {
-		err = s.probe(ctx, &reason, "state_misfit", method, state)
-	}
+	err = s.probe(ctx, &reason, "state_misfit", method, state)
 	return reason, err
 }
 

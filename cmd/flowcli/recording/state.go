@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/elasticcode/flow/internal/code/compare"
 )
 
 // Attribute is a stored attribute that does not match an actor's constructor.
@@ -15,13 +17,15 @@ type Attribute struct {
 	Breaks bool // it has another type than its default; otherwise the constructor does not set it
 }
 
-// CompareState compares an actor's stored state with the state of a new actor.
-func CompareState(stored, defaults string) (found []Attribute) {
+// CompareState compares an actor's stored state with the state of a new actor, and with the fields
+// that its class declares. class can be nil.
+func CompareState(stored, defaults string, class *compare.Class) (found []Attribute) {
 	state, _ := decode([]byte(stored), nil).(map[string]any)
 	initial, _ := decode([]byte(defaults), nil).(map[string]any)
 	for _, name := range sortedKeys(state) {
 		switch value, isSet := initial[name]; {
 		case strings.HasPrefix(name, "_"): // workers ignore it
+		case isMoved(state[name]), class.HasType(name), !isSet && class.Reads(name): // loading decides
 		case !isSet:
 			found = append(found, Attribute{name, name + " is stored, but the constructor does not set it", false})
 		case value != nil && typeOf(value) != typeOf(state[name]):
@@ -29,6 +33,12 @@ func CompareState(stored, defaults string) (found []Attribute) {
 		}
 	}
 	return found
+}
+
+// isMoved reports whether a value is the marker that a conversion leaves in the old field.
+func isMoved(value any) bool {
+	members, _ := value.(map[string]any)
+	return members["$flow.moved"] != nil
 }
 
 func typeOf(value any) string {

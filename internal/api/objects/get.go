@@ -49,6 +49,11 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 	}
 	response.Canary = o.canaryCounts(bounded, response.Object)
 	o.addPinnedCalls(bounded, response)
+	if m.CodeChanges {
+		if response.CodeChanges, err = o.codeChanges(bounded, response.Object); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
+		}
+	}
 	if m.Pins {
 		if response.Pinned, err = o.isPinned(bounded, response.Object); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))

@@ -69,6 +69,11 @@ func (o *Service) List(ctx context.Context, request *connect.Request[messages.Li
 	if err == nil && m.Kind == messages.Kind_KIND_SINK {
 		o.addSinkStatus(bounded, response.Objects, false)
 	}
+	for i := 0; err == nil && m.CodeChanges && i < len(response.Objects); i++ {
+		var changes []*messages.CodeChange
+		changes, err = o.codeChanges(bounded, response.Objects[i])
+		response.CodeChanges = append(response.CodeChanges, changes...)
+	}
 	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 }
 

@@ -159,6 +159,9 @@ func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages
 		return nil, messages.Errorf(messages.Conflict, "inspect", request.Msg.Of, "the processor has no repository, because its external nodes bring its code")
 	}
 	response, err := o.inspectProject(ctx, p)
+	if sockets := request.Msg.Sockets; err == nil && len(sockets) > 0 {
+		err = o.checkSockets(ctx, p, response.Functions, sockets)
+	}
 	return rpc.Respond(response, rpc.Annotate(ctx, err, "inspect", "module "+p.Module))
 }
 

@@ -18,16 +18,19 @@ func (o *Service) checkTickData(ctx context.Context, op string, find func(kv.Vie
 	defer cancel()
 	return o.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
 		to, data := find(view)
-		if to == nil {
-			return nil
-		}
-		schedule := to.Schedule(data)
-		args, err := target.TickArguments(schedule, 0)
-		if err != nil {
-			return err
-		}
-		return target.CheckTick(op, to, args, data)
+		return checkTick(op, to, data)
 	})
+}
+
+func checkTick(op string, to *target.Socket, data string) error {
+	if to == nil {
+		return nil
+	}
+	args, err := target.TickArguments(to.Schedule(data), 0)
+	if err != nil {
+		return err
+	}
+	return target.CheckTick(op, to, args, data)
 }
 
 // checkTicks calls checkTickData for an update that starts a schedule or sets its data.

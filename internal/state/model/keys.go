@@ -104,6 +104,9 @@ const (
 	stagedSettings = "m/settings/"
 )
 
+// replacedCodes exists from LevelStoredNames on.
+const replacedCodes = "m/replaced/"
+
 // These keys exist from LevelExternal on.
 const (
 	versionLists     = "m/versions/"

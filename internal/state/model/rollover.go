@@ -134,6 +134,7 @@ func (c *change) replaceFunctions(o *messages.Object, functions []*messages.Func
 	if len(functions) == 0 {
 		return
 	}
+	recordReplaced(c, o)
 	c.removeClasses(o, functions)
 	c.setFunctions(o, functions)
 	c.followFunctions(o, functions)

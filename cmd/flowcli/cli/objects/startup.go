@@ -65,6 +65,7 @@ func (p Startup) Wait(ctx context.Context) error {
 			for _, warning := range o.GetProcessor().GetWarnings() {
 				p.CLI.Notef("processor %s: warning: %s", name, warning)
 			}
+			WarnAboutCodeChanges(ctx, p.CLI, p.Client, name)
 			p.tellMissing(r.Related)
 			return errCanRun
 		case o.Status == "stopped", o.Status == "paused":

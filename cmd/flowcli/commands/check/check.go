@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
+	"github.com/elasticcode/flow/internal/code/compare"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -41,6 +42,7 @@ type checking struct {
 	report    checkReport
 	patches   patchTally
 
+	servingClasses map[string]*compare.Class
 	waitingDurable string // the ID of an unfinished durable call, if there is one
 }
 
@@ -56,10 +58,10 @@ command in your repository. It imports the code on this machine, and does not ch
 An error means that the deployment would break something: a waiting call does not fit its
 function, a stored attribute has another type than its default, or a pure function raises an
 exception where it used to finish. A change may be intended: a pure function has another result,
-a durable function does not match its journal, or a constructor no longer sets a stored attribute.
+a durable function does not match its journal, or a class no longer has a stored attribute.
 
 The command exits with 11 if there are errors. A note never fails the check. Notes are about
-history from before the commit that serves, and about problems that this commit has too. They also
+calls from before the commit that serves, and about problems that this commit has too. They also
 count the open calls on the old branch of each patch, and say when a patch can be removed.
 
 Only durable functions, the constructors of actors and functions that are declared pure are run.
@@ -154,8 +156,11 @@ func (k *checking) load(ctx context.Context) (err error) {
 		_, _ = k.c.Err.Write(output.text) // the error follows it
 		return localcode.LoadError(checkOp, code, err)
 	}
-	_, err = localcode.Manifest(checkOp, code, k.working.session.Manifest())
-	return err
+	manifest, err := localcode.Manifest(checkOp, code, k.working.session.Manifest())
+	if err != nil {
+		return err
+	}
+	return k.compareDeclarations(ctx, manifest.Functions)
 }
 
 // servingCode returns an examiner of the commit that serves, without its overrides. It returns nil if
@@ -188,10 +193,12 @@ func (k *checking) loadCommit(ctx context.Context, commit string) (_ *examiner, 
 	if err != nil {
 		return nil, err
 	}
-	e := newExaminer(k.net, recording.Config{Code: code})
+	e := newExaminer(k.net, recording.Config{Code: code, Manifest: true})
 	if err := e.start(ctx); err != nil {
 		return nil, err
 	}
+	manifest, _ := localcode.Manifest(checkOp, code, e.session.Manifest()) // the network has accepted it
+	e.classes = compare.Classes(manifest.GetFunctions())
 	return e, nil
 }
 

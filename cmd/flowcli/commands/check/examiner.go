@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
+	"github.com/elasticcode/flow/internal/code/compare"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -23,9 +24,10 @@ const (
 // sample is a call or a state to check.
 type sample struct {
 	id      string
-	old     bool // it is from before the serving commit
-	moves   bool // it is an open call on external nodes, which cannot keep its code for certain
-	isNew   bool // only the working files have it
+	class   string // of a state
+	old     bool   // it is from before the serving commit
+	moves   bool   // it is an open call on external nodes, which cannot keep its code for certain
+	isNew   bool   // only the working files have it
 	timeout time.Duration
 	fatal   string // the level of a problem that ends the worker; if empty, the sample is skipped instead
 	examine func(context.Context, *examiner) ([]problem, error)
@@ -43,7 +45,9 @@ type examiner struct {
 	session   *recording.Session // nil after its worker has ended
 	functions map[string]*recording.Function
 	defaults  map[string]string // the states of new actors, by a method of their class
-	changes   *messages.Changes // of the last call that ran without a problem
+	classes   map[string]*compare.Class
+	losses    map[string][]compare.Change // by class; only the working files have them
+	changes   *messages.Changes           // of the last call that ran without a problem
 }
 
 func newExaminer(net *client.Client, config recording.Config) *examiner {
@@ -128,8 +132,10 @@ func typeProblems(reason string, err error) ([]problem, error) {
 	return []problem{{level: levelError, key: "types", text: reason}}, nil
 }
 
+const missingKey = "missing"
+
 func removedFromCode(level, what string) problem {
-	return problem{level: level, key: "missing", text: "the " + what + " no longer exists"}
+	return problem{level: level, key: missingKey, text: "the " + what + " no longer exists"}
 }
 
 // rerun replays a durable call or runs a pure function, and compares the outcome with the recorded one.
@@ -199,13 +205,14 @@ func (e *examiner) state(ctx context.Context, methods []string, actor *messages.
 			problems = append(problems, problem{level: levelError, key: text, text: text})
 		}
 	}
+	class, _ := messages.SplitMethod(method)
 	breaks := false
-	for _, a := range recording.CompareState(actor.State, e.defaults[method]) {
+	for _, a := range recording.CompareState(actor.State, e.defaults[method], e.classes[class]) {
 		level := levelChange
 		if a.Breaks {
 			level, breaks = levelError, true
 		}
-		problems = append(problems, problem{level: level, key: a.Text, text: a.Text})
+		problems = append(problems, problem{level: level, key: a.Text, text: a.Text, field: a.Name})
 	}
 	if breaks {
 		return problems, nil
@@ -219,5 +226,5 @@ func (e *examiner) state(ctx context.Context, methods []string, actor *messages.
 		text := "the code does not declare the stored field " + field + ", which is lost if a method replaces its object"
 		problems = append(problems, problem{level: levelChange, key: text, text: text})
 	}
-	return problems, err
+	return append(problems, e.ignoredData(class, actor)...), err
 }

@@ -165,7 +165,7 @@ func (k *checking) checkStates(ctx context.Context, socket *messages.RecordedSoc
 			return err
 		}
 		for _, actor := range page.Actors {
-			s := sample{id: actor.ActorId, old: actor.Updated < k.processor.Since, timeout: sampleTimeout}
+			s := sample{id: actor.ActorId, class: class, old: actor.Updated < k.processor.Since, timeout: sampleTimeout}
 			s.examine = func(ctx context.Context, e *examiner) ([]problem, error) { return e.state(ctx, methods, actor) }
 			if err := k.examine(ctx, states, s); err != nil {
 				return err
@@ -175,9 +175,10 @@ func (k *checking) checkStates(ctx context.Context, socket *messages.RecordedSoc
 			}
 		}
 		if left, list.PageToken = left-len(page.Actors), page.NextPageToken; list.PageToken == "" {
-			break
+			return nil
 		}
 	}
+	k.reportUnread(class, states.subject)
 	return nil
 }
 
@@ -199,16 +200,23 @@ func (k *checking) examine(ctx context.Context, g *sampleGroup, s sample) error 
 	}
 	g.total++
 	var before []problem
-	if len(problems) > 0 && !s.old && !s.isNew && !g.servingEnded && k.servingCode(ctx) != nil {
+	repeated := len(problems) > 0 && (!s.old || s.class != "") && !s.isNew && !g.servingEnded && k.servingCode(ctx) != nil
+	if repeated {
 		if before, g.servingEnded, err = k.serving.run(ctx, s); ctx.Err() != nil { // another error only leaves the problems as they are
 			return err
 		}
 	}
 	for _, p := range problems {
+		known := slices.ContainsFunc(before, func(other problem) bool { return other.key == p.key })
+		if !repeated && s.class != "" && (s.old || p.level == levelChange && k.servingClasses[s.class] != nil) {
+			known = !k.causes(s.class, p)
+		}
 		switch {
+		case s.old && s.class != "" && !known:
+			p.level = levelChange // earlier releases passed this, so only --strict fails
 		case s.old:
 			p = s.excuseOld(p)
-		case slices.ContainsFunc(before, func(other problem) bool { return other.key == p.key }):
+		case known:
 			p.level, p.excuse = levelNote, "also with the serving commit"
 		}
 		g.add(p, s.id)

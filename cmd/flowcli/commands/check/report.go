@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
+	"github.com/elasticcode/flow/internal/code/compare"
 )
 
 // The levels of a problem.
@@ -29,6 +30,7 @@ type problem struct {
 	level  string
 	key    string // problems with the same key are counted together
 	text   string
+	field  string // the stored field that has the problem, if it is known
 	excuse string // why it is only a note
 
 	withPatches string // if set, the level of this note in a processor that uses patches
@@ -78,6 +80,8 @@ type checkReport struct {
 	groups  []*sampleGroup
 	skipped []*checkSkip
 	impure  []string // functions
+
+	warnings []compare.Change // that the deployment would print
 }
 
 func (r *checkReport) group(subject, noun string) *sampleGroup {
@@ -145,6 +149,9 @@ func (r *checkReport) print(c *cli.CLI) error {
 		fmt.Fprintf(&text, "not run: %d functions that are not pure\n", n)
 	}
 	_, err := fmt.Fprint(c.Out, text.String())
+	for _, w := range r.warnings {
+		c.Notef("warning: %s: %s; %s", w.Subject, w.Message, w.Remedy)
+	}
 	count := func(noun string) string { return view.Counted(r.checked(noun), noun) }
 	c.Notef("checked %s, %s, %s and %s", count("waiting call"), count("state"), count("replay"), count("result"))
 	return err
@@ -161,9 +168,14 @@ func (r *checkReport) document() document.Object {
 	for _, s := range r.skipped {
 		skipped = append(skipped, document.Object{{Name: "kind", Value: s.noun}, {Name: "count", Value: s.count}, {Name: "reason", Value: s.reason}})
 	}
+	warnings := []document.Object{}
+	for _, w := range r.warnings {
+		warnings = append(warnings, document.Object{{Name: "name", Value: w.Subject}, {Name: "message", Value: w.Message}, {Name: "remedy", Value: w.Remedy}})
+	}
 	checked := document.Object{
 		{Name: "waiting_calls", Value: r.checked("waiting call")}, {Name: "states", Value: r.checked("state")},
 		{Name: "replays", Value: r.checked("replay")}, {Name: "results", Value: r.checked("result")},
 	}
-	return document.Object{{Name: "findings", Value: findings}, {Name: "checked", Value: checked}, {Name: "skipped", Value: skipped}, {Name: "not_run", Value: append([]string{}, r.impure...)}}
+	return document.Object{{Name: "findings", Value: findings}, {Name: "checked", Value: checked}, {Name: "skipped", Value: skipped}, {Name: "not_run", Value: append([]string{}, r.impure...)},
+		{Name: "warnings", Value: warnings}}
 }

@@ -48,6 +48,7 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 	w.Warnings = append(w.Warnings, examineStalled(ctx, net)...)
 	w.Warnings = append(w.Warnings, examineStallNotices(ctx, net)...)
 	w.Warnings = append(w.Warnings, examineIndexes(ctx, net)...)
+	w.Warnings = append(w.Warnings, examineCodeChanges(ctx, net)...)
 	report, _ := net.Demand(ctx)
 	w.Warnings = append(w.Warnings, examineDemand(report)...)
 	for _, kind := range []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_SOURCE} {

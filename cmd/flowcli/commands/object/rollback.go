@@ -143,6 +143,7 @@ func noteVersionRollback(ctx context.Context, c *cli.CLI, net *client.Client, ch
 	for _, v := range now.Versions[:min(len(now.Versions), 1)] {
 		if v.State == messages.VersionCurrent {
 			c.Notef("processor %s: rolled back; version %s is current", now.Object.Name, v.Version)
+			objects.WarnAboutCodeChanges(ctx, c, net, now.Object.Name)
 		} else {
 			c.Notef("processor %s: rolling back to version %s; %s", now.Object.Name, v.Version, v.Reason)
 		}

@@ -37,9 +37,9 @@ func settingsIn(function, source string, reported ...*messages.Setting) (said co
 	return said, err
 }
 
-// settle returns the socket fields to update, which are those that still match the previous code. A
-// manually set value is kept, with a note if the new code differs.
-func (s *spawning) settle(o *messages.Object, before, now codeSettings) (paths []string) {
+// settle returns the socket fields to update, which are those that still match the previous code. It
+// also returns the manually set fields that differ from the new code.
+func settle(o *messages.Object, before, now codeSettings) (paths, manual []string) {
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(before.paths, now.paths)))) {
 		has, said, says := onlyField(o.GetSocket(), path), onlyField(before.socket, path), onlyField(now.socket, path)
 		switch {
@@ -47,20 +47,24 @@ func (s *spawning) settle(o *messages.Object, before, now codeSettings) (paths [
 		case proto.Equal(has, said):
 			paths = append(paths, path)
 		default:
-			s.c.Notef("socket %s: kept the manually set %s, which differs from the code", o.Name, strings.TrimPrefix(path, "socket."))
+			manual = append(manual, path)
 		}
 	}
-	return paths
+	return paths, manual
 }
 
 // onlyField returns a socket that has only the given field of s.
 func onlyField(s *messages.Socket, path string) *messages.Socket {
 	one := &messages.Socket{}
-	f := one.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(strings.TrimPrefix(path, "socket.")))
-	if s.ProtoReflect().Has(f) {
-		one.ProtoReflect().Set(f, s.ProtoReflect().Get(f))
-	}
+	copyField(one, s, path)
 	return one
+}
+
+func copyField(to, from *messages.Socket, path string) {
+	f := to.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(strings.TrimPrefix(path, "socket.")))
+	if to.ProtoReflect().Clear(f); from.ProtoReflect().Has(f) {
+		to.ProtoReflect().Set(f, from.ProtoReflect().Get(f))
+	}
 }
 
 // readSettings reads the decorator settings of the new code and of the running code.
@@ -99,8 +103,7 @@ func (s *spawning) changesSettings() bool {
 	return false
 }
 
-// checkSettings validates settings early. The network would reject them only when the socket is created,
-// after the processor has started.
+// checkSettings validates a schedule early. Unlike checkSockets, it also works with older nodes.
 func (s *spawning) checkSettings(ctx context.Context, function string, said *messages.Socket) error {
 	const op = "read settings of"
 	if said.Cron != "" && said.Interval > 0 {
@@ -141,7 +144,10 @@ func (s *spawning) applySettings(ctx context.Context, o *messages.Object) error 
 	if !exists || s.canary { // it remains for pinned calls, or the network applies them at the promotion
 		return nil
 	}
-	paths := s.settle(o, s.before[o.GetSocket().GetFunction()], now)
+	paths, manual := settle(o, s.before[o.GetSocket().GetFunction()], now)
+	for _, path := range manual {
+		s.c.Notef("socket %s: kept the manually set %s, which differs from the code", o.Name, strings.TrimPrefix(path, "socket."))
+	}
 	if len(paths) == 0 {
 		return nil
 	}

@@ -330,10 +330,13 @@ func (s *spawning) build(ctx context.Context, flags *pflag.FlagSet) ([]string, e
 	if err := s.socketsFree(ctx, functions); err != nil {
 		return nil, err
 	}
-	if err := s.chooseSockets(ctx, flags, found); err != nil {
+	if err := s.readSettings(ctx, found); err != nil {
 		return nil, err
 	}
-	if err := s.readSettings(ctx, found); err != nil {
+	if err := s.checkSockets(ctx, found); err != nil {
+		return nil, err
+	}
+	if err := s.chooseSockets(ctx, flags, found); err != nil { // --prune deletes sockets here
 		return nil, err
 	}
 	noteUncommitted(ctx, s.c, s.processor.GetProcessor().GetGitrepo())

@@ -1,0 +1,124 @@
+package compare
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/nearest"
+	"github.com/elasticcode/flow/messages/setting"
+)
+
+// Class is what the code declares about the data of an actor class. A nil Class declares nothing.
+type Class struct {
+	name    string
+	indexes []*messages.DeclaredIndex
+	state   stateSchema
+}
+
+// stateSchema is a decoded Function.StateSchema.
+type stateSchema struct {
+	document
+	Maps        map[string]struct{ Key, Value *schema } `json:"x-maps"`
+	Conversions []conversion                            `json:"x-convert"`
+	Open        bool                                    `json:"x-open"` // the class may have more fields
+}
+
+type conversion struct{ To, From string }
+
+// Classes returns the classes that have a schema, by name.
+func Classes(functions []*messages.Function) map[string]*Class {
+	classes := map[string]*Class{}
+	for _, f := range functions {
+		name, _ := messages.SplitMethod(f.Name)
+		if f.StateSchema == "" || classes[name] != nil {
+			continue
+		}
+		if c := (&Class{name: name}); json.Unmarshal([]byte(f.StateSchema), &c.state) == nil {
+			c.indexes, _ = setting.Indexes(f.Name, f.Kind, f.Settings) // a deployment refuses invalid ones
+			classes[name] = c
+		}
+	}
+	return classes
+}
+
+// Reads reports whether the class declares a stored field, or converts it.
+func (c *Class) Reads(field string) bool {
+	return c != nil && (c.state.Properties[field] != nil || c.convertsFrom(field))
+}
+
+// HasType reports whether a field has a declared type, which loading checks.
+func (c *Class) HasType(field string) bool {
+	return c != nil && !c.state.Properties[field].isAny() && !c.state.Properties[field].Inferred
+}
+
+// Converts reports whether the class has a conversion.
+func (c *Class) Converts() bool { return c != nil && len(c.state.Conversions) > 0 }
+
+func (c *Class) convertsFrom(field string) bool {
+	return slices.ContainsFunc(c.state.Conversions, func(v conversion) bool { return v.From == field })
+}
+
+func (c *Class) changesFrom(old *Class) []Change {
+	w := newWalk(c.name, old.state.document, c.state.document)
+	w.noun, w.typeRemedy = "field", "accept the old values too, or convert them to a field with a new name"
+	moved := map[string]bool{}
+	for _, v := range old.state.Conversions {
+		switch {
+		case c.state.Properties[v.From] != nil && !c.convertsFrom(v.To):
+			moved[v.To] = true
+			w.add(Unreadable, []string{v.From}, "was converted to "+v.To+", so actors that were written since then stall",
+				fmt.Sprintf("deploy the conversion again, or convert %s back to %s", v.To, v.From))
+		case !c.Reads(v.From) && c.Reads(v.To):
+			w.add(IgnoredField, []string{v.From}, "is no longer converted, so actors that still have it get the default of "+v.To,
+				"keep the conversion until every actor has been written")
+		}
+	}
+	for _, name := range sortedKeys(old.state.Properties) {
+		path, was := []string{name}, old.state.Properties[name]
+		switch _, isMap := c.state.Maps[name]; {
+		case was == nil || moved[name] || c.convertsFrom(name):
+		case c.state.Properties[name] != nil:
+			w.member(path, was, c.state.Properties[name])
+		case isMap:
+			w.add(Unreadable, path, "is now a map", "give the map another name")
+		case !c.state.Open || !was.Constructor && !was.Assigned:
+			w.add(IgnoredField, path, removed, renameRemedy(name))
+		}
+	}
+	w.noun, w.typeRemedy = "map", "accept the old entries too, for example with a union"
+	for _, name := range sortedKeys(old.state.Maps) {
+		path, was := []string{name}, old.state.Maps[name]
+		switch now, isMap := c.state.Maps[name]; {
+		case isMap:
+			w.value([]string{name, "key"}, was.Key, now.Key)
+			w.value([]string{name, "value"}, was.Value, now.Value)
+		case c.state.Properties[name] != nil:
+			w.add(Unreadable, path, "is now a field", "give the field another name")
+		default:
+			w.add(IgnoredMap, path, removed, renameRemedy(name))
+		}
+	}
+	return w.changes
+}
+
+// unknownIndexes reports the indexes whose fields seem misspelt or removed. Without declared types,
+// methods often create fields, so an unknown name alone proves nothing.
+func (c *Class) unknownIndexes(old *Class) (changes []Change) {
+	fields := sortedKeys(c.state.Properties)
+	for _, index := range c.indexes {
+		name := index.Attribute
+		if c.state.Properties[name] != nil || c.state.Open {
+			continue
+		}
+		remedy := "declare the field, or remove the index"
+		if at := slices.IndexFunc(fields, func(field string) bool { return nearest.Distance(field, name) <= len(name)/4 }); at >= 0 {
+			remedy = "index " + fields[at] + " instead, or declare the field"
+		} else if !old.Reads(name) && !slices.ContainsFunc(fields, c.HasType) {
+			continue
+		}
+		changes = append(changes, Change{Behavior, c.name, []string{name}, "the index " + name + " names no declared field", remedy})
+	}
+	return changes
+}

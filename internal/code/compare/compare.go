@@ -1,0 +1,68 @@
+// Package compare finds the differences between two versions of a processor's code that can affect
+// stored data. It reads only declarations. Deployments and flowcli check both use it.
+package compare
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Kind classifies a change by its effect.
+type Kind int
+
+// The kinds of change.
+const (
+	Behavior        Kind = iota // actors' data stays readable, but calls can have other outcomes
+	IgnoredField                // the new code does not read a stored field
+	IgnoredMap                  // the new code does not read a stored map
+	Unreadable                  // a stored field or map may not fit the new code
+	RemovedFunction             // it matters only if the function has calls
+)
+
+// Change is one difference between two versions.
+type Change struct {
+	Kind    Kind
+	Subject string   // a class or function
+	Path    []string // of a field, map or parameter, in stored names
+	Message string
+	Remedy  string
+}
+
+// Loses reports whether the new code ignores an actor's data, or may be unable to read it.
+func (c Change) Loses() bool { return c.Kind != Behavior && c.Kind != RemovedFunction }
+
+// Versions returns the changes from one version's functions to another's, starting with those of
+// classes. before is empty for a first deployment.
+func Versions(before, after []*messages.Function) (changes []Change) {
+	oldClasses, classes := Classes(before), Classes(after)
+	for _, name := range sortedKeys(classes) {
+		if old := oldClasses[name]; old != nil {
+			changes = append(changes, classes[name].changesFrom(old)...)
+		}
+		changes = append(changes, classes[name].unknownIndexes(oldClasses[name])...)
+	}
+	functions := map[string]*messages.Function{}
+	for _, f := range after {
+		functions[f.Name] = f
+	}
+	for _, old := range before {
+		if f := functions[old.Name]; f != nil {
+			changes = append(changes, parameterChanges(old, f)...)
+		} else if old.Kind.Method() {
+			_, method := messages.SplitMethod(old.Name)
+			changes = append(changes, Change{RemovedFunction, old.Name, nil, "the method was removed", renameRemedy(method)})
+		} else {
+			changes = append(changes, Change{RemovedFunction, old.Name, nil, "the function was removed", "deploy it again until its calls have completed"})
+		}
+	}
+	return changes
+}
+
+func renameRemedy(stored string) string {
+	return fmt.Sprintf("if you renamed it, keep the stored name %q with the actor's setting names, or in Go with its tag or constant", stored)
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,114 @@
+package compare
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+var shorthand = strings.NewReplacer("'", `"`, "INT", `{"type":"integer"}`, "TEXT", `{"type":"string"}`, "NULL", `{"type":"null"}`, "REF", `{"$ref":"#/$defs/T"}`)
+
+func class(members string, settings ...*messages.Setting) []*messages.Function {
+	return []*messages.Function{{Name: "Cart.add", Kind: messages.FunctionKind_FUNCTION_METHOD, StateSchema: shorthand.Replace("{" + members + "}"), Settings: settings}}
+}
+
+// expect checks for one change with a text and a remedy, or for none if the text is empty.
+func expect(t *testing.T, before, after []*messages.Function, want string) {
+	t.Helper()
+	got := Versions(before, after)
+	if len(got) != min(len(want), 1) || want != "" && (!strings.Contains(got[0].Message, want) || got[0].Remedy == "") {
+		t.Errorf("from %v to %v: got %v, want %q", before, after, got, want)
+	}
+	if same := Versions(before, before); len(same) > 0 {
+		t.Errorf("%v differs from itself: %v", before, same)
+	}
+}
+
+func TestTypesMayOnlyWiden(t *testing.T) {
+	for _, test := range [][3]string{ // narrow, wide, and the message for narrowing
+		{`INT`, `{'type':'number'}`, "a changed from number to integer"},
+		{`INT`, `{}`, ""},
+		{`INT`, `{'anyOf':[INT,NULL]}`, "from integer or null to integer"},
+		{`INT`, `{'type':['integer','null']}`, "from integer or null to integer"},
+		{`{'type':'string','format':'date'}`, `TEXT`, "from string to date"},
+		{`{'enum':['x']}`, `{'enum':['x',null]}`, "accepts fewer values"},
+		{`{'const':'x'}`, `TEXT`, "from string to enum"},
+		{`{'type':'integer','minimum':1}`, `{'type':'integer','minimum':0}`, "accepts fewer values"},
+		{`{'type':'string','maxLength':3}`, `TEXT`, "accepts fewer values"},
+		{`{'type':'array','items':INT}`, `{'type':'array','items':{'type':'number'},'additionalProperties':false}`, "a.* changed"},
+		{`{'type':'array','prefixItems':[INT,INT]}`, `{'type':'array','prefixItems':[INT,{'type':'number'}]}`, "a.* changed"},
+		{`{'type':'object','properties':{'x':INT}}`, `{'type':'object','properties':{'x':INT,'y':INT}}`, "a.y was removed"},
+		{`{'type':'object','properties':{'x':INT},'required':['x']}`, `{'type':'object','properties':{'x':INT}}`, "a.x is now required"},
+		{`{'type':'object','properties':{'x':INT}}`, `{'anyOf':[{'type':'object','properties':{'y':INT}},{'type':'object','properties':{'x':INT}}]}`, "a.y was removed"},
+	} {
+		narrow, wide := class(`'properties':{'a':`+test[0]+`}`), class(`'properties':{'a':`+test[1]+`}`)
+		expect(t, narrow, wide, "")
+		expect(t, wide, narrow, test[2])
+	}
+}
+
+func TestFieldsMapsAndConversions(t *testing.T) {
+	const a, b, aMap = `'properties':{'a':INT}`, `'properties':{'b':TEXT}`, `'x-maps':{'a':{'key':TEXT,'value':INT}}`
+	const converted = b + `,'x-convert':[{'from':'a','to':'b'}]`
+	const tree = `'properties':{'a':REF},'$defs':{'T':{'type':'object','properties':{'next':REF,'x':`
+	for _, test := range [][3]string{
+		{a, b, "field a was removed"},
+		{a, b + `,'x-open':true`, "field a was removed"},
+		{`'properties':{'a':{'x-constructor':true}}`, `'x-open':true`, ""},
+		{`'properties':{'a':{'x-assigned':true}}`, a, ""},
+		{a, `'properties':{'a':{'type':'integer','x-name':'b'}}`, ""},
+		{`'properties':{'a':{'type':'string','default':'x','x-inferred':true}}`, `'properties':{'a':{'enum':['x']}}`, ""},
+		{`'properties':{'a':{'type':'string','default':'x','x-inferred':true}}`, a, "from string to integer"},
+		{a, converted, ""},
+		{converted, a, "a was converted to b"},
+		{converted, a + `,'x-convert':[{'from':'b','to':'a'}]`, ""},
+		{converted, b, "a is no longer converted"},
+		{a, aMap, "is now a map"},
+		{aMap, a, "is now a field"},
+		{aMap, b, "map a was removed"},
+		{aMap, `'x-maps':{'a':{'key':INT,'value':INT}}`, "map a.key changed"},
+		{`'properties':{'a':{'default':1}}`, `'properties':{'a':{'default':2}}`, "another default"},
+		{`'properties':{'a':{'default':1}}`, `'properties':{'a':{'default':1.0}}`, ""},
+		{`'properties':{'a':{'default':{'x':0}}}`, `'properties':{'a':{'default':{'x':0,'y':0}}}`, ""},
+		{`'properties':{'a':{'default':{'x':0}}}`, `'properties':{'a':{'default':{'x':0,'y':0},'x-inferred':true}}`, "a.y is new"},
+		{tree + `INT}}}`, tree + `TEXT}}}`, "a.x changed"},
+		{`'properties':{'a':REF,'b':null},'$defs':{'T':REF}`, `'properties':{'a':REF}`, ""},
+		{a, "not JSON", ""},
+	} {
+		expect(t, class(test[0]), class(test[1]), test[2])
+	}
+}
+
+func TestIndexesNeedFields(t *testing.T) {
+	const typed, untyped = `'properties':{'status':TEXT}`, `'properties':{'status':{'type':'string','x-inferred':true}}`
+	for _, test := range [][3]string{
+		{typed, "status", ""}, {typed, "email", "index email"}, {typed + `,'x-open':true`, "email", ""}, {untyped, "stauts", "index stauts"}, {untyped, "email", ""},
+	} {
+		expect(t, nil, class(test[0], &messages.Setting{Name: "index", Value: test[1]}), test[2])
+	}
+}
+
+func TestParameters(t *testing.T) {
+	function := func(signature string) []*messages.Function {
+		f := &messages.Function{Name: "f"}
+		signature, types, _ := strings.Cut(signature, "|")
+		f.InputSchema = shorthand.Replace(`{'properties':{` + types + `}}`)
+		for text := range strings.FieldsSeq(signature) {
+			p := &messages.Parameter{Kind: messages.ArgumentKind_POSITIONAL_OR_KEYWORD}
+			if p.Name, p.DefaultText, p.HasDefault = strings.Cut(text, "="); text == "**" {
+				p.Kind = messages.ArgumentKind_VAR_KEYWORD
+			}
+			f.Parameters = append(f.Parameters, p)
+		}
+		return []*messages.Function{f}
+	}
+	for _, test := range [][3]string{
+		{"a", "a b=1", ""}, {"a", "a=1 plugs", ""}, {"a b=1", "a **", ""}, {"a", "a|'a':INT", ""},
+		{"a b", "a", "b was removed"}, {"a", "a b", "b is new"}, {"a=1", "a", "now required"}, {"a=1", "a=2", "another default"},
+		{"a=1", "b=1 a=1", "another position"}, {"a|'a':TEXT", "a|'a':INT", "from string to integer"},
+	} {
+		expect(t, function(test[0]), function(test[1]), test[2])
+	}
+	expect(t, function("a"), nil, "function was removed")
+}

@@ -1,0 +1,40 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// The model stores the declarations of the code that a processor has last replaced. The API compares
+// them with the serving code, so the warnings are not replicated, and a release can improve them.
+
+// recordReplaced stores a processor's declarations before those of its requested code replace them.
+// A restart of the same code keeps the record.
+func recordReplaced(c *change, o *messages.Object) {
+	if FeatureLevel(c) < messages.LevelStoredNames {
+		return
+	}
+	key, commit := path(replacedCodes, o.Id), o.GetProcessor().ResolvedCommit
+	if readRecord(c, key, new(messages.InspectResponse)).Commit == commit {
+		return
+	}
+	record := &messages.InspectResponse{Commit: commit}
+	// A canary's added method can already have its class's new schema. The first schema of a class counts.
+	functions, versions := ServingFunctions(c, o.Id), map[string]uint64{}
+	for _, task := range Tasks(c, o.Id) {
+		versions[task.GetTask().Function] = task.Version
+	}
+	slices.SortStableFunc(functions, func(a, b *messages.Function) int { return cmp.Compare(versions[a.Name], versions[b.Name]) })
+	for _, f := range functions {
+		record.Functions = append(record.Functions, &messages.Function{Name: f.Name, Kind: f.Kind, Parameters: f.Parameters, InputSchema: f.InputSchema, StateSchema: f.StateSchema})
+	}
+	c.Set(key, encode(record))
+}
+
+// ReplacedFunctions returns the declarations of the code that served before a processor's current code.
+func ReplacedFunctions(view kv.View, processor string) []*messages.Function {
+	return readRecord(view, path(replacedCodes, processor), new(messages.InspectResponse)).Functions
+}

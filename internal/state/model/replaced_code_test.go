@@ -1,0 +1,71 @@
+package model
+
+import (
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func withStoredNames(t *testing.T) *world {
+	w := newWorld(t)
+	node := nodeInfo("a", 1, 4)
+	node.FeatureLevel = messages.LevelStoredNames
+	w.do(&messages.Found{NetworkId: "net", Name: "net", Partitions: 1, Founder: node})
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelStoredNames})
+	w.sample()
+	w.starts()
+	return w
+}
+
+func (w *world) wantReplaced(want string) {
+	w.t.Helper()
+	if got := strings.Join(functionNames(ReplacedFunctions(w.state, id("processor p"))), " "); got != want {
+		w.t.Errorf("the replaced functions are %q, want %q", got, want)
+	}
+}
+
+func TestReplacedCodeIsKeptUntilOtherCodeServes(t *testing.T) {
+	w := withStoredNames(t)
+	w.wantReplaced("")
+	w.deploys("c2", "f", "g", "h")
+	w.wantReplaced("f g")
+	w.deploys("c2", "f", "g", "h")
+	w.wantReplaced("f g")
+	w.do(w.rollbackOf("p"))
+	w.wantReplaced("f g")
+	w.starts()
+	w.wantReplaced("f g h")
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Force: true})
+	w.wantReplaced("")
+}
+
+func TestReplacedCodeNeedsItsLevel(t *testing.T) {
+	w := withRollouts(t)
+	w.deploys("c2", "f", "g", "h")
+	w.wantReplaced("")
+}
+
+func TestSocketsAreCheckedBeforeTheirCodeIsDeployed(t *testing.T) {
+	w := withStoredNames(t)
+	for _, test := range []struct {
+		socket  *messages.Socket
+		retries int32
+		want    string
+	}{
+		{&messages.Socket{Retrydelay: proto.Int64(5), Per: "user", KeyConcurrency: 1}, 1, ""},
+		{&messages.Socket{Retrydelay: proto.Int64(5)}, 0, "retries is 0"},
+		{&messages.Socket{Per: "other", KeyConcurrency: 1}, 0, "no argument"},
+		{&messages.Socket{SharedLimit: "llm"}, 0, "not declared"},
+		{&messages.Socket{RunAhead: true}, 0, "only to the methods"},
+	} {
+		test.socket.Function = "fresh"
+		_, refusal := CheckSockets(w.state, "check", test.retries, []*messages.Function{{Name: "fresh", Parameters: []*messages.Parameter{{Name: "user"}}}},
+			[]*messages.Object{{Name: "m.fresh", Spec: &messages.Object_Socket{Socket: test.socket}}})
+		if got := reasonOf(refusal); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			t.Errorf("%v: got %q, want %q", test.socket, got, test.want)
+		}
+	}
+}

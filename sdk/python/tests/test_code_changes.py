@@ -1,0 +1,56 @@
+"""Changes to single modules. sdk/conformance/test_changes.py generates the changes to apps."""
+
+import unittest
+
+from deployment import Deployment
+
+from elasticcode import Actor, Socket
+
+BANK = """from elasticcode import actor
+@actor
+class Account:
+    balance: int = 0
+    def add(self, n):
+        if n: self.balance += n
+"""
+
+
+class Modules(Deployment):
+    def test_a_refused_setting_changes_nothing(self):
+        self.commit({"shop.py": "def order(): return 'old'\ndef spare(): pass\n"})
+        self.flowcli("spawn", "-g", ".", "-m", "shop")
+        code = "from elasticcode import task\n@task(%s)\ndef order(): return 'new'\n@task(%s)\ndef charge(a, b): pass\n"
+        for settings, reason in ((("", "interval=60"), "--schedule-data"), (("retry_delay=5", ""), "retries is 0"), (("", "retry_delay=5"), "retries is 0")):
+            self.commit({"shop.py": code % settings})
+            self.assertIn(reason, self.flowcli("spawn", "-n", "shop", "--prune", fails=True))
+            self.assertEqual((Socket("shop.order").run(), Socket("shop.spare").run()), ("old", None))
+        self.flowcli("spawn", "-n", "shop", "--prune", "--retries=1")
+        self.commit({"shop.py": code % ("retry_delay=5", "")})
+        self.flowcli("spawn", "-g", ".", "-m", "shop")  # the processor keeps its retries
+        self.assertEqual(Socket("shop.order").run(), "new")
+
+    def deploy(self, files):
+        """Returns the warnings in the status."""
+        if files:
+            self.commit(files)
+        self.flowcli("spawn")
+        return [each["details"] for each in self.json("status")["attention"] if each["check"] == "code of bank"]
+
+    def test_a_renamed_field_is_reported_until_the_next_deployment(self):
+        self.deploy({"bank.py": BANK, "pyproject.toml": '[tool.elasticcode]\nmodule = "bank"\nedition = 3\n'})
+        Actor("bank.Account", "ada").add(0), Actor("bank.Account", "bob").add(40)
+        self.assertEqual(self.json("check", "bank", "--strict", "--limit=1")["warnings"], [])
+        renamed = BANK.replace("balance", "cents")
+        (self.repository / "bank.py").write_text(renamed)
+        self.assertRegex(self.flowcli("check", "bank", "--limit=1"), "change .* balance was removed.*beyond --limit")
+        self.assertIn('keep the stored name "balance"', self.flowcli("check", "bank", "--strict", fails=True))
+
+        warning = "Account: the field balance was removed, so the code ignores its stored values"
+        self.assertEqual(self.deploy({"bank.py": renamed}), [warning])
+        self.assertEqual(self.deploy({}), [warning])
+        self.assertRegex(self.flowcli("check", "bank", "--strict"), "note .* balance is stored")
+        self.assertEqual(self.deploy({"other.txt": ""}), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
