@@ -90,6 +90,7 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 	if err != nil {
 		return info, err
 	}
+	request.WaitsForRoom = o.waitsForRoom
 	blobs := c.blobs(ctx, t.socket)
 	defer blobs.discard()
 	arguments, err := t.arguments(blobs)

@@ -62,6 +62,10 @@ func Concurrency(n int) Option { return Option{"Concurrency", "node_concurrency"
 // first call. It applies to a [Client]'s calls, answers and asks, and to [Socket.EnqueueTx].
 func Key(key string) Option { return Option{"Key", "key", key, onClientCall | onAnswer} }
 
+// WaitForRoom retries a call while its actor has reached [MaxWaiting], for up to [Config.RetryTimeout].
+// Without it, the call fails immediately with [ErrFull]. It applies to a [Client]'s calls.
+func WaitForRoom() Option { return Option{"WaitForRoom", "wait_for_room", true, onClientCall} }
+
 // Priority lets a call start before those with a lower priority. It applies to calls.
 func Priority(n int) Option { return Option{"Priority", "priority", n, onCall} }
 
@@ -116,6 +120,7 @@ type callOptions struct {
 	SharedLimit Limit    `json:"shared_limit,omitempty"`
 
 	key, pause    string
+	waitsForRoom  bool
 	runTagChanges tagChanges
 	question      any
 }
@@ -164,6 +169,8 @@ func (c *callOptions) set(o Option) (valid bool) {
 	case "shared_limit":
 		c.SharedLimit = o.value.(Limit)
 		return c.SharedLimit != ""
+	case "wait_for_room":
+		c.waitsForRoom = true
 	case "pause":
 		c.pause = o.value.(string)
 	case "after_retries":

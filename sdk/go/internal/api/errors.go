@@ -39,6 +39,7 @@ type requestError struct {
 	message    string
 	retryAfter time.Duration
 	needsCall  bool // as the response to a read, it means ErrNeedsCall
+	failsFast  bool // an actor is full, and the caller does not wait for capacity
 }
 
 func (e *requestError) Error() string { return "flow: " + e.message }
@@ -54,16 +55,30 @@ func needsCall(err error) bool {
 	return errors.As(err, &e) && e.needsCall
 }
 
+// allowRetry makes the error of a full actor temporary.
+func allowRetry(err error) {
+	var e *requestError
+	if errors.As(err, &e) && e.failsFast {
+		e.failsFast = false
+	}
+}
+
 // ErrorInfo is a node's description of an error.
-type ErrorInfo struct{ Kind, Op, Subject, Reason, Hint string }
+type ErrorInfo struct {
+	Kind, Op, Subject, Reason, Hint string
+	ActorFull                       bool
+}
 
 // Err returns the error. A retry waits for at least retryAfter.
 func (i ErrorInfo) Err(retryAfter time.Duration) error {
 	message := strings.TrimPrefix(strings.TrimSpace(i.Op+" "+i.Subject)+": "+i.Reason, ": ")
+	if i.ActorFull {
+		i.Hint = "retry later, or wait for capacity with the option flow.WaitForRoom"
+	}
 	if i.Hint != "" {
 		message += "; " + i.Hint
 	}
-	return &requestError{cmp.Or(kinds[i.Kind], ErrInvalid), message, retryAfter, i.Kind == "DEADLINE"}
+	return &requestError{cmp.Or(kinds[i.Kind], ErrInvalid), message, retryAfter, i.Kind == "DEADLINE", i.ActorFull}
 }
 
 // errorOf returns the error in a response of a node or a proxy.
@@ -76,7 +91,7 @@ func errorOf(from string, response *http.Response) error {
 	_ = json.Unmarshal(text, &body) // a proxy's page is not JSON
 	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 	e := &requestError{ErrUnreachable, fmt.Sprintf("%s: %s: %.500s", from, response.Status, cmp.Or(body.Message, string(text))), time.Duration(seconds) * time.Second,
-		response.StatusCode == http.StatusGatewayTimeout}
+		response.StatusCode == http.StatusGatewayTimeout, false}
 	switch status := response.StatusCode; {
 	case len(body.Details) > 0 && body.Details[0].Debug.Kind != "":
 		return body.Details[0].Debug.Err(e.retryAfter)

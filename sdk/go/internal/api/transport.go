@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -26,6 +27,8 @@ const (
 	pollTimeout         = 20 * time.Second // for which a node waits before it responds
 	responseTimeout     = 10 * time.Second // that a response may take beyond the node's own wait
 	slowestByte         = time.Microsecond // of a transfer
+
+	fullWarningDelay, fullWarningInterval = time.Second, 10 * time.Second
 )
 
 // Config has the fields of flow.Config.
@@ -42,6 +45,7 @@ type Transport struct {
 	Config Config
 
 	preferred atomic.Int64 // the index of the endpoint to try first
+	warned    atomic.Int64 // when warnFull last logged, in Unix nanoseconds
 	mu        sync.Mutex
 	endpoints []endpoint
 }
@@ -94,6 +98,8 @@ type Request struct {
 	Fields map[string]any
 	Parent string // the ID of the call whose function sends the request
 	Polls  bool   // the node waits before it responds
+
+	WaitsForRoom bool // it is retried while its actor is full
 }
 
 // ReadMethod runs a read-only method without storing a call.
@@ -120,6 +126,9 @@ func (t *Transport) Post(ctx context.Context, r Request, response any) error {
 			r.Fields["timeout"], limit = wait.Milliseconds(), limit+wait
 		}
 		err := e.post(ctx, r, limit, response)
+		if r.WaitsForRoom {
+			allowRetry(err)
+		}
 		if r.Method != ReadMethod {
 			wait = time.Second // a short poll also succeeds behind a proxy that cuts off slow responses
 		} else if err != nil && needsCall(err) {
@@ -170,6 +179,7 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 		return err
 	}
 	var deadline time.Time
+	var waited time.Duration
 	var refusal *requestError // a node's own error explains more than that another node is down
 	count, backoff, uncertain := int64(len(t.endpoints)), 10*time.Millisecond, false
 	for tries, i := int64(1), t.preferred.Load(); ; tries, i = tries+1, (i+1)%count {
@@ -180,6 +190,9 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 		}
 		if ctx.Err() != nil || errors.Is(err, ErrStopped) || errors.As(err, &refusal) && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrFull) {
 			return cmp.Or(ctx.Err(), err)
+		}
+		if refusal != nil && refusal.failsFast && !uncertain {
+			return refusal
 		}
 		if op := new(net.OpError); !errors.Is(err, ErrFull) {
 			uncertain = uncertain || !errors.As(err, &op) || op.Op != "dial"
@@ -205,6 +218,16 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 		case <-time.After(delay):
 			backoff = min(2*backoff, time.Second)
 		}
+		if waited += delay; waited >= fullWarningDelay && errors.Is(last, ErrFull) {
+			t.warnFull(ctx, last)
+		}
+	}
+}
+
+// warnFull logs why a request is being retried, unless it has done so recently.
+func (t *Transport) warnFull(ctx context.Context, cause *requestError) {
+	if last, now := t.warned.Load(), time.Now().UnixNano(); time.Duration(now-last) >= fullWarningInterval && t.warned.CompareAndSwap(last, now) {
+		slog.WarnContext(ctx, "flow: waiting for capacity", "cause", cause.message)
 	}
 }
 

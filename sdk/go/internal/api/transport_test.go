@@ -40,6 +40,7 @@ func TestFailover(t *testing.T) {
 		{[]http.HandlerFunc{respond(302, ""), ok}, ErrInvalid},
 		{[]http.HandlerFunc{kind("EXHAUSTED"), respond(429, "")}, ErrFull},
 		{[]http.HandlerFunc{drops, kind("EXHAUSTED")}, ErrUnreachable}, // the first node may have accepted it
+		{[]http.HandlerFunc{drops, respond(429, `{"details":[{"debug":{"kind":"EXHAUSTED","actorFull":true}}]}`)}, ErrUnreachable},
 	} {
 		transport := Transport{Config: Config{Token: "test", RetryTimeout: time.Nanosecond}}
 		for _, h := range c.nodes {
@@ -47,6 +48,16 @@ func TestFailover(t *testing.T) {
 		}
 		if err := transport.Post(t.Context(), Request{Method: "Tasks/Run"}, new(upload)); !errors.Is(err, c.want) {
 			t.Errorf("case %d: got %v, want %v", i, err, c.want)
+		}
+	}
+}
+
+func TestAFullActorIsRetriedOnlyIfTheCallerWaits(t *testing.T) {
+	full, ok := respond(429, `{"details":[{"debug":{"kind":"EXHAUSTED","actorFull":true}}]}`), respond(200, `{}`)
+	for waits, want := range map[bool]error{false: ErrFull, true: nil} {
+		transport := Transport{Config: Config{Token: "test", Addresses: []string{serve(t, full), serve(t, ok)}}}
+		if err := transport.Post(t.Context(), Request{Method: "Tasks/Run", WaitsForRoom: waits}, new(struct{})); !errors.Is(err, want) {
+			t.Errorf("waits=%t: got %v, want %v", waits, err, want)
 		}
 	}
 }
