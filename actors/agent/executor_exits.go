@@ -42,7 +42,9 @@ func (e *executor) lost(c actor.Context, m *gone) {
 func (e *executor) expire(c actor.Context, why *messages.Failure, exit Exited) {
 	if e.queue.fed > 0 {
 		l := e.queue.pop()
-		e.measured.measure(time.Since(e.queue.since))
+		if l.read == nil {
+			e.measured.measure(time.Since(e.queue.since))
+		}
 		e.completeStopped(c, l, messages.Outcome_TIMEOUT, why, outputOf(exit, l.attempt))
 	}
 	e.queue.fed = 0

@@ -104,8 +104,6 @@ func withoutHome(m *messages.SlotRead) { m.Start.HomeWait, m.MaxWait = 0, time.H
 
 func TestReadsAddNoLogEntryHoweverTheyEnd(t *testing.T) {
 	inReadWorlds(t, func(t *testing.T, w *readWorld) {
-		w.read(t.Context(), "1ms", "ada") // the slot sends the window that the write has earned
-		time.Sleep(time.Second)
 		before := w.entries()
 		for _, row := range [][2]string{{"1ms", ""}, {"raise", "bad_result"}, {"change", "read_only"}, {"crash", "crash"}, {"hang", "timeout"}, {"300ms", ""}} {
 			o := w.read(t.Context(), row[0], "ada", func(m *messages.SlotRead) { m.Start.Timelimit = 500 })
