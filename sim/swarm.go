@@ -109,7 +109,6 @@ func (o Options) varied(seed uint64) Options {
 	}
 	if o.Flow == nil && (seed%2 == 0 || o.External > 0 || o.Embedded) {
 		o.Flow = StatefulFlow()
-		o.Flow.Readers = stream(seed, "readers").IntN(2)
 	}
 	if o.Flow == nil && seed%4 == 3 {
 		o.Flow = fenced(builtinFlow(usualFlow))
