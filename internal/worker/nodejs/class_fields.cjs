@@ -8,7 +8,7 @@ const TEMPLATE = /[`}](?:[^`\\$]|\\[^]|\$(?!\{))*(?:`|\$\{)/y;
 const BEFORE_REGEXP = /^(?:[(,:[!&|?{;]|=>|[^"'`]*=|return|typeof|case)$/;
 const PUBLIC = /^[$\p{ID_Start}][$\p{ID_Continue}]*$/u;
 const CHANGES = /^(?:[-+*/%^&|?]*=|\+\+|--)$/;
-const CONSTANTS = new Map(Object.entries({ true: true, false: false, null: null, '!0': true, '!1': false, '[]': [], '{}': {} }));
+const CONSTANTS = new Map(Object.entries({ true: true, false: false, null: null, '!0': true, '!1': false, '[]': [] }));
 
 /**
  * @typedef {{text: string, depth: number}} Token a bracket has the depth of the code around it
@@ -40,14 +40,30 @@ function literalOf(text) {
   return Number.isFinite(number) ? number : CONSTANTS.get(text);
 }
 
+/** Returns the literal at a position, or undefined, and the position after it. @param {Token[]} tokens @param {number} at @returns {[unknown, number]} */
+function literalAt(tokens, at) {
+  if (tokens[at]?.text !== '{') {
+    const end = at + (/^[-![]$/.test(tokens[at]?.text) ? 2 : 1);
+    return [literalOf(tokens.slice(at, end).map(({ text }) => text).join('')), end];
+  }
+  const members = [];
+  for (at++; tokens[at + 1]?.text === ':';) {
+    const [value, end] = literalAt(tokens, at + 2);
+    if (value === undefined || !',}'.includes(tokens[end]?.text)) break;
+    members.push([literalOf(tokens[at].text) ?? tokens[at].text, value]);
+    at = tokens[end].text === ',' ? end + 1 : end;
+  }
+  return [tokens[at]?.text === '}' ? Object.fromEntries(members) : undefined, at + 1];
+}
+
 /** Describes the value that the expression at a position gives a new instance. @param {Token[]} tokens @param {number} at @returns {Field} */
 function initialValue(tokens, at) {
   const texts = tokens.slice(at, at + 8).map(({ text }) => text);
-  const length = /^[-![{]$/.test(texts[0]) ? 2 : 1;
+  const [literal, end] = literalAt(tokens, at);
   const close = texts[0] === '(' ? tokens.findIndex(({ depth }, i) => i > at && depth === tokens[at].depth) : at;
   return {
     origin: 'constructor',
-    default: /^(?!in$|instanceof$)[;,)}#$\w]/.test(texts[length]) ? literalOf(texts.slice(0, length).join('')) : undefined,
+    default: /^(?!in$|instanceof$)[;,)}#$\w]/.test(tokens[end]?.text) ? literal : undefined,
     isMap: /^new (?:\S+ \. )*StoredMap\b/.test(texts.join(' ')),
     isFunction: ['function', 'async', '__name'].includes(texts[0]) || tokens[close + 1]?.text === '=>',
   };

@@ -42,6 +42,11 @@ test('fields are found without an instance', () => {
   assert.ok(fieldsOf(class { constructor() { Object.assign(this, {}); } }).isOpen);
 });
 
+test('an object has a default only if all its members are literals', () => {
+  const { fields } = fieldsOf(class { a = {}; b = { x: 1, 'y': { z: [] } }; c = { x: 1 + 2 }; d = { ...this.a }; e = { x: 1 }.x; });
+  assert.deepEqual([...fields.values()].map((field) => field.default), [{}, { x: 1, y: { z: [] } }, undefined, undefined, undefined]);
+});
+
 test('invalid names and conversions are refused', () => {
   const problem = (settings) => {
     const members = { name: 'shop.Cart', class: Cart, methods: { add: {}, put: {} }, ...settings };
