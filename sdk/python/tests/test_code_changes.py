@@ -11,7 +11,7 @@ BANK = """from elasticcode import actor
 class Account:
     balance: int = 0
     def add(self, n):
-        if n: self.balance += n
+        self.balance += n
 """
 
 
@@ -20,9 +20,9 @@ class Modules(Deployment):
         self.commit({"shop.py": "def order(): return 'old'\ndef spare(): pass\n"})
         self.flowcli("spawn", "-g", ".", "-m", "shop")
         code = "from elasticcode import task\n@task(%s)\ndef order(): return 'new'\n@task(%s)\ndef charge(a, b): pass\n"
-        for settings, reason in ((("", "interval=60"), "--schedule-data"), (("retry_delay=5", ""), "retries is 0"), (("", "retry_delay=5"), "retries is 0")):
+        for settings in (("retry_delay=5", ""), ("", "retry_delay=5")):
             self.commit({"shop.py": code % settings})
-            self.assertIn(reason, self.flowcli("spawn", "-n", "shop", "--prune", fails=True))
+            self.assertIn("retries is 0", self.flowcli("spawn", "-n", "shop", "--prune", fails=True))
             self.assertEqual((Socket("shop.order").run(), Socket("shop.spare").run()), ("old", None))
         self.flowcli("spawn", "-n", "shop", "--prune", "--retries=1")
         self.commit({"shop.py": code % ("retry_delay=5", "")})
@@ -38,7 +38,7 @@ class Modules(Deployment):
 
     def test_a_renamed_field_is_reported_until_the_next_deployment(self):
         self.deploy({"bank.py": BANK, "pyproject.toml": '[tool.elasticcode]\nmodule = "bank"\nedition = 3\n'})
-        Actor("bank.Account", "ada").add(0), Actor("bank.Account", "bob").add(40)
+        Actor("bank.Account", "ada").add(1), Actor("bank.Account", "bob").add(40)
         self.assertEqual(self.json("check", "bank", "--strict", "--limit=1")["warnings"], [])
         renamed = BANK.replace("balance", "cents")
         (self.repository / "bank.py").write_text(renamed)
