@@ -15,6 +15,9 @@ import (
 // The call is rewound only once, even if the request must be resent.
 // Errors: NotFound, Invalid, Conflict (the call is unchanged), Deadline (the rewind is pending), Unavailable.
 func (c *Client) RewindCall(ctx context.Context, m *messages.RewindRequest) (*messages.RewindResponse, error) {
+	if err := c.checkRecovery(ctx, "rewind", m.GetAskAgain()); err != nil {
+		return nil, err
+	}
 	if m = proto.CloneOf(m); m.Key == "" {
 		m.Key = uuid.NewString()
 	}
@@ -31,6 +34,9 @@ func (c *Client) RewindCall(ctx context.Context, m *messages.RewindRequest) (*me
 // returns a result for each. Repeating it repeats no work.
 // Errors: Invalid, Conflict (the feature level is too low), Unavailable.
 func (c *Client) RepairCalls(ctx context.Context, m *messages.RepairCallsRequest) ([]*messages.RepairedCall, error) {
+	if err := c.checkRecovery(ctx, "repair", m.GetAskAgain() || m.GetFailed() || len(m.GetMoreCodes()) > 0); err != nil {
+		return nil, err
+	}
 	if m = proto.CloneOf(m); m.Key == "" {
 		m.Key = uuid.NewString()
 	}
@@ -42,6 +48,20 @@ func (c *Client) RepairCalls(ctx context.Context, m *messages.RepairCallsRequest
 		return answer(to.journals.Repair(ctx, connect.NewRequest(request)))
 	})
 	return response.GetCalls(), err
+}
+
+// checkRecovery rejects a request with the options of LevelJournalChecks, unless the network supports them.
+// An older node would ignore them.
+func (c *Client) checkRecovery(ctx context.Context, op string, hasOptions bool) error {
+	if !hasOptions {
+		return nil
+	}
+	network, err := c.Network(ctx)
+	if err != nil || network.FeatureLevel >= messages.LevelJournalChecks {
+		return err
+	}
+	return messages.Errorf(messages.Conflict, op, "", "upgrade required: the network is at feature level %d, but asking again, and selecting several releases or all failed calls, need level %d",
+		network.FeatureLevel, messages.LevelJournalChecks).WithHint("flowcli upgrade check lists the nodes that need an upgrade")
 }
 
 // RetryCalls ends the retry delay of up to 256 calls, and returns a result for each.

@@ -51,6 +51,9 @@ func Workflow(root *tree.Part, given ...any) (*messages.RunRequest, error) {
 // Errors: NotFound, Invalid (the tree is invalid, or there is nothing to run), Conflict (the
 // workflow has not ended), Exhausted (the first step's mailbox is full), Unavailable.
 func (c *Client) Rerun(ctx context.Context, m *messages.RerunRequest) (*messages.SubmitResponse, error) {
+	if err := c.checkRecovery(ctx, "rerun", m.GetAskAgain()); err != nil {
+		return nil, err
+	}
 	response, err := Ask(ctx, c, messagesconnect.WorkflowsClient.Rerun, m)
 	c.wrote(response.GetPosition())
 	return response, err

@@ -21,3 +21,15 @@ func TestAnswerTypesAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestAcceptedAnswersAndQuestionHashesNeedTheirLevel(t *testing.T) {
+	for level, want := range map[uint32]string{messages.LevelJournalChecks - 1: "0", messages.LevelJournalChecks: "1024hash"} {
+		accepts := &messages.Changes{Accepted: make([]*messages.JournalRef, messages.MaxAccepted+1)}
+		waits := &messages.Changes{Awaits: []*messages.Awaited{{QuestionHash: "hash"}}}
+		limitAnswerTypes(accepts, func() uint32 { return level })
+		limitAnswerTypes(waits, func() uint32 { return level })
+		if got := fmt.Sprint(len(accepts.Accepted), waits.Awaits[0].QuestionHash); got != want {
+			t.Errorf("level %d: got %s, want %s", level, got, want)
+		}
+	}
+}

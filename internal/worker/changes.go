@@ -39,6 +39,7 @@ type changesFrame struct {
 		Question json.RawMessage `json:"question"`
 		Replies  bool            `json:"replies"`
 		Schema   string          `json:"schema"`
+		Hash     string          `json:"question_hash"`
 	} `json:"awaits"`
 	Discarded []struct {
 		Input  uint32 `json:"input"`
@@ -51,6 +52,7 @@ type changesFrame struct {
 	Line          string            `json:"line"`
 	ContinueAsNew []json.RawMessage `json:"continue_as_new"`
 	Unread        []uint32          `json:"unread"`
+	Accepted      []uint32          `json:"accepted"`
 	Orphans       []uint32          `json:"orphans"`
 	Escaped       uint32            `json:"escaped"`
 	Runtime       string            `json:"runtime"`
@@ -100,6 +102,7 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		return nil, err
 	}
 	c.Base, c.LoadTime = f.Base, f.LoadTime
+	c.Accepted = journalRefs(f.Accepted)
 	c.Patches, c.OldBranches, c.NewBranches = f.Patches, f.OldBranches, f.NewBranches
 	for i := range f.Requests {
 		r, err := f.Requests[i].decode()
@@ -115,7 +118,7 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		c.Reminders = append(c.Reminders, &messages.Reminder{Method: r.Method, After: r.After, Every: r.Every, Cancel: r.Cancel})
 	}
 	for _, a := range f.Awaits {
-		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until, Question: a.Question, Replies: a.Replies, Schema: a.Schema})
+		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until, Question: a.Question, Replies: a.Replies, Schema: a.Schema, QuestionHash: a.Hash})
 	}
 	for _, d := range f.Discarded {
 		c.Discarded = append(c.Discarded, &messages.DiscardedAnswer{Input: d.Input, Reason: d.Reason})

@@ -50,6 +50,9 @@ func appendContext(b []byte, w *Work) []byte {
 		b = intMember(b, "tag", int64(t.Tag))
 		b = boolMember(b, "upgrade", t.Upgrade)
 		b = boolMember(b, "records_patches", t.RecordsPatches)
+		b = boolMember(b, "ask_again", t.AskAgain)
+		b = boolMember(b, "lists_awaited", t.ListsAwaited)
+		b = listMember(b, "awaited", t.Awaited, appendString)
 		b = intMember(b, "attempt", int64(t.GetTurn().GetAttempt())) // only flowcli runs a committed turn again
 		b = stringMember(b, "runtime", t.Runtime)
 		b = intMember(b, "version", int64(t.Version))
@@ -66,6 +69,8 @@ func openTurn(b []byte, t *messages.Turn) []byte {
 	b = boolMember(b, "unread_answers", t.GetUnreadAnswers())
 	b = intMember(b, "next_answer", t.GetNextAnswer())
 	b = listMember(b, "patches", t.GetPatches(), appendString)
+	b = listMember(b, "accepted", t.GetAccepted(), func(b []byte, r *messages.JournalRef) []byte { return strconv.AppendUint(b, uint64(r.Number), 10) })
+	b = listMember(b, "discarded", t.GetDiscarded(), func(b []byte, d *messages.DiscardedAnswer) []byte { return strconv.AppendUint(b, uint64(d.Input), 10) })
 	return listMember(b, "inputs", t.GetInputs(), appendInput)
 }
 
@@ -88,6 +93,8 @@ func appendInput(b []byte, in *messages.TurnInput) []byte {
 		b = stringMember(b, "event", in.Event)
 		b = intMember(b, "order", int64(in.Order))
 		b = hexMember(b, "ask", in.Ask)
+		b = stringMember(b, "question_hash", in.QuestionHash)
+		b = boolMember(b, "ask_again", in.AskAgain)
 	case messages.InputKind_INPUT_CANCEL:
 		b = stringMember(b, "reason", in.Reason)
 	}

@@ -59,19 +59,24 @@ async def order(n):
 type externalShop struct {
 	*Lab
 	token, charges string
+	env            []string
 	stop           func() // stops the node of the latest release
 }
 
 // roll starts a node with a release, and then stops the node of the previous one.
-func (s *externalShop) roll(label string) {
+func (s *externalShop) roll(label string) { s.rollTo(label, pricedOrders) }
+
+// rollTo is roll for any source code.
+func (s *externalShop) rollTo(label, source string) {
 	port, err := testports.Reserve(loopback)
 	s.Must(err)
 	node := exec.CommandContext(s.T.Context(), filepath.Join(s.Network.Bin, "node"), "worker", "--cpus=4", "--release", label, fmt.Sprint("--port=", port))
 	node.Dir = s.T.TempDir()
-	s.Must(os.WriteFile(filepath.Join(node.Dir, "shop.py"), []byte(pricedOrders), 0o600))
+	s.Must(os.WriteFile(filepath.Join(node.Dir, "shop.py"), []byte(source), 0o600))
 	s.Must(os.WriteFile(filepath.Join(node.Dir, "pyproject.toml"), []byte("[tool.elasticcode]\napp = \"shop\"\nedition = 3\n"), 0o600))
 	node.Env = append(os.Environ(), "TMPDIR="+s.T.TempDir(), "FLOW_API=http://"+strings.Join(s.Network.Addresses(), ",http://"),
 		"FLOW_WORKER_TOKEN="+s.token, "RELEASE="+label, "CHARGES="+s.charges)
+	node.Env = append(node.Env, s.env...)
 	node.Stdout, node.Stderr = s.T.Output(), s.T.Output()
 	node.Cancel, node.WaitDelay = func() error { return node.Process.Signal(syscall.SIGTERM) }, Soon
 	s.Must(node.Start())
@@ -123,7 +128,7 @@ func TestBadReleaseIsRepairedByItsRunbook(t *testing.T) {
 	w, _ := StartNetwork(t, 3, "--cpus", "1")
 	s, damaged := &externalShop{Lab: NewLab(t, w, ""), charges: filepath.Join(t.TempDir(), "charges"), stop: func() {}}, Sized(40, 2000)
 	good, steps := damaged/10, runbook(t, "trouble.md#A step ran with a bug")
-	s.Until("the feature level to rise", Soon, func() bool { return s.Level() >= messages.LevelBulkRepair })
+	s.Until("the feature level to rise", Soon, func() bool { return s.Level() >= messages.LevelJournalChecks })
 	s.token = strings.TrimSpace(s.CLI("add", "join-token", "shop", "--processor", "shop"))
 	first := make([]string, good+damaged)
 	remember := func(n int, id string) error { first[n] = id; return nil }

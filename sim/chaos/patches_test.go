@@ -79,6 +79,7 @@ func TestCheckSaysWhenAPatchCanBeRemoved(t *testing.T) {
 	hasWords(t, s.check(""), "2 of 2 open calls: on the new branch of patch fraud-check, which can be removed")
 
 	s.deploy("True")
+	hasWords(t, s.check(""), "on the new branch of patch fraud-check, which the working files do not use")
 	s.CLI("workflow", "upgrade", "-s", "shop.order")
 	if out := s.check(""); strings.Contains(out, "patch") {
 		t.Errorf("the check mentions a patch that was removed:\n%s", out)

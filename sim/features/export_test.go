@@ -99,7 +99,7 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	fixed := now()
 	s.check("flowcli run shop.Cart.add 44 milk c44", "")
 	follow("Restore a class after a bad deploy", append(good, "2027-01-05 09:40", fixed,
-		"proc pause shop", "proc pause shop && flowcli run --no-wait shop.Cart.add 43 waited c43")...)
+		"socket pause shop.Cart.add", "socket pause shop.Cart.add && flowcli run --no-wait shop.Cart.add 43 waited c43")...)
 	eventually("flowcli run shop.Cart.show 43 | grep -q waited")
 	s.check("flowcli run shop.Cart.show 43", "...{'tea': 1, 'waited': 1} [('tea', 1), ('waited', 1)] 150000...")
 	s.check("flowcli run shop.Cart.count 44", "2")

@@ -17,6 +17,7 @@ async def order(n):
     except Exception:
         await Socket(release).submit(n)
         raise
+    await event("approved", question=cents)
     await event("paid")
     return cents
 `;
@@ -32,6 +33,7 @@ test("the orders of a bad release are previewed and repaired once", async () => 
   const get = (id: string) => network.call("Tasks/GetCall", { id });
   const [failed, open] = [await submit(0), await submit(1)];
   await until("the orders have their prices", async () => (await get(failed)).state === "failed" && !!(await get(open)).awaits?.length);
+  await network.call("Workflows/Answer", { id: open, event: "approved" });
   const bad = (await get(open)).commit ?? "";
   network.commit({ shop: shop("100") });
   network.cli("spawn", "-g", network.repo, "-m", "shop");
@@ -46,6 +48,7 @@ test("the orders of a bad release are previewed and repaired once", async () => 
   await page.getByRole("button", { name: "Repeat from shop.reserve" }).click();
   await preview.click();
   await page.getByText("5 child calls would run again").waitFor();
+  await page.getByText("The answers to approved would be reused, unless their question changes").waitFor();
   assert.equal(await submit(0), failed);
   await page.getByRole("button", { name: "Repair 2 calls" }).click();
   await page.getByText("1 call rewound").waitFor();
@@ -56,6 +59,8 @@ test("the orders of a bad release are previewed and repaired once", async () => 
 
   for (const n of [0, 1]) {
     const id = await submit(n);
+    await until(`order ${n} needs an approval of its new price`, async () => (await get(id)).awaits?.[0]?.event === "approved");
+    await network.call("Workflows/Answer", { id, event: "approved" });
     await network.call("Workflows/Answer", { id, event: "paid" });
     await until(`order ${n} has the right price`, async () => (await get(id)).result === "100");
   }

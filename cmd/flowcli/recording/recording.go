@@ -128,8 +128,23 @@ func turnStart(r *messages.Recording, purpose Purpose) *messages.TurnStart {
 		t.Turn = &messages.Turn{Number: 1, Time: cmp.Or(r.Call.Received, r.Call.Lastupdated)}
 	default:
 		t.Turn, t.Upgrade = &messages.Turn{Number: uint32(n) + 1, Time: r.Turns[n-1].Time}, purpose == Check
+		t.Awaited, t.ListsAwaited = awaitedEvents(r)
 	}
 	return t
+}
+
+// awaitedEvents returns the events that a call's last turn waited for, and whether they are known. A recording
+// lacks the answers that have ended a wait, until a turn receives them.
+func awaitedEvents(r *messages.Recording) (events []string, known bool) {
+	for _, w := range r.Call.Awaits {
+		events = append(events, w.Event)
+	}
+	for _, in := range r.OpenTurn.GetInputs() {
+		events = append(events, in.Event)
+	}
+	idle := r.Call.Held == messages.Hold_HOLD_SUSPENDED.Word() && !r.Call.Paused
+	rewound := r.Turns[len(r.Turns)-1].Deadline < 0
+	return events, idle && !rewound && len(events) < messages.MaxRequests
 }
 
 // stepStart returns the replay that rebuilds a step's closure. The caller sets the parent's kind.

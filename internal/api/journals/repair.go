@@ -53,7 +53,7 @@ func (s *Service) Repair(ctx context.Context, request *connect.Request[messages.
 	wait, cancel := rpc.WithTimeout(ctx, limit)
 	defer cancel()
 	r := &repairer{Service: s, request: m, command: &messages.RepairCall{By: who, Step: m.Step, Code: m.Code, From: m.From,
-		AllowCompensated: m.AllowCompensated, Key: cmp.Or(m.Key, uuid.NewString())}}
+		AllowCompensated: m.AllowCompensated, AskAgain: m.AskAgain, MoreCodes: m.MoreCodes, Failed: m.Failed, Key: cmp.Or(m.Key, uuid.NewString())}}
 	if err := r.findServing(ctx); err != nil {
 		return nil, rpc.Annotate(ctx, err, opRepair, "calls")
 	}
@@ -69,15 +69,24 @@ func (s *Service) Repair(ctx context.Context, request *connect.Request[messages.
 }
 
 func checkRepair(level uint32, m *messages.RepairCallsRequest) error {
-	if refusal := model.KnowsRepair(level, messages.LevelBulkRepair, opRepair, "calls"); refusal != nil {
+	needed := uint32(messages.LevelBulkRepair)
+	if m.AskAgain || m.Failed || len(m.MoreCodes) > 0 {
+		needed = messages.LevelJournalChecks
+	}
+	if refusal := model.KnowsRepair(level, needed, opRepair, "calls"); refusal != nil {
 		return refusal
 	}
 	switch {
 	case len(m.Ids) > messages.MaxRepairs:
 		return messages.Errorf(messages.Invalid, opRepair, "calls", "too many calls in one request: %d (limit %d)", len(m.Ids), messages.MaxRepairs)
-	case m.Step == "" || m.Code == "":
+	case len(m.MoreCodes) >= messages.MaxRepairCodes:
+		return messages.Errorf(messages.Invalid, opRepair, "calls", "too many labels, versions or commits: %d (limit %d)", len(m.MoreCodes)+1, messages.MaxRepairCodes)
+	case m.Failed && (m.Code != "" || len(m.MoreCodes) > 0):
+		return messages.Errorf(messages.Invalid, opRepair, "calls", "a repair of all failed calls cannot also select code")
+	case m.Step == "" || m.Code == "" && !m.Failed || slices.Contains(m.MoreCodes, ""):
 		return messages.Errorf(messages.Invalid, opRepair, "calls", "a repair needs the name of a step or socket, and the label, version or commit that it ran on")
-	case max(len(m.Step), len(m.Code), len(m.From), len(m.Key)) > messages.MaxStepName:
+	case max(len(m.Step), len(m.Code), len(m.From), len(m.Key)) > messages.MaxStepName,
+		slices.ContainsFunc(m.MoreCodes, func(code string) bool { return len(code) > messages.MaxStepName }):
 		return messages.Errorf(messages.Invalid, opRepair, "calls", "a name, the code or the key is too long (limit %d bytes)", messages.MaxStepName)
 	}
 	return nil
@@ -271,7 +280,11 @@ func (r *repairer) audit(ctx context.Context, results []*messages.RepairedCall) 
 			ids[result.Socket] = append(ids[result.Socket], result.Id)
 		}
 	}
-	detail := strings.TrimSuffix(fmt.Sprintf("ran %s=%s, from %s", r.request.Step, r.request.Code, r.request.From), ", from ")
+	m := r.request
+	detail := strings.TrimSuffix(fmt.Sprintf("ran %s=%s, from %s", m.Step, strings.Join(append([]string{m.Code}, m.MoreCodes...), ","), m.From), ", from ")
+	if m.Failed {
+		detail = "failed, from " + cmp.Or(m.From, m.Step)
+	}
 	for _, socket := range slices.Sorted(maps.Keys(ids)) {
 		if err := r.guard.RecordDetail(ctx, socket, guard.DescribeCalls("requested the repair of", "call", ids[socket]), detail); err != nil {
 			return err

@@ -25,7 +25,11 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 	if err != nil {
 		return nil, err
 	}
-	if refusal := model.KnowsRepair(s.cluster.Level(), messages.LevelRewind, op, subject); refusal != nil {
+	needed := uint32(messages.LevelRewind)
+	if m.AskAgain {
+		needed = messages.LevelJournalChecks
+	}
+	if refusal := model.KnowsRepair(s.cluster.Level(), needed, op, subject); refusal != nil {
 		return nil, refusal
 	}
 	if max(len(m.From), len(m.Key)) > messages.MaxStepName {
@@ -38,7 +42,7 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 		return nil, err
 	}
 	reply, position, err := s.cluster.Propose(bounded, id.Partition(), &messages.RewindCall{Call: id.Bytes(), By: who, From: m.From,
-		SkipCurrent: m.SkipCurrent, DryRun: m.DryRun, Key: cmp.Or(m.Key, uuid.NewString())})
+		SkipCurrent: m.SkipCurrent, DryRun: m.DryRun, AskAgain: m.AskAgain, Key: cmp.Or(m.Key, uuid.NewString())})
 	response := &messages.RewindResponse{Plan: reply.GetCall().GetRewind()}
 	if err := rpc.Refusal(reply, err); err != nil || m.DryRun {
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))

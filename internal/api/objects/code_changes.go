@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/code/compare"
@@ -32,6 +33,12 @@ func (o *Service) codeChanges(ctx context.Context, processor *messages.Object) (
 	})
 	warn := func(subject, message, remedy string) {
 		warnings = append(warnings, &messages.CodeChange{Processor: processor.Name, Subject: subject, Message: message, Remedy: remedy})
+	}
+	if slices.ContainsFunc(after, func(f *messages.Function) bool { return f.Kind.Durable() }) {
+		for _, text := range o.patchWarnings(ctx, processor) {
+			message, remedy, _ := strings.Cut(text, "; ")
+			warn("durable calls", message, remedy)
+		}
 	}
 	for _, change := range compare.Versions(before, after) {
 		if change.Kind != compare.RemovedFunction {

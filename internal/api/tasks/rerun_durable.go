@@ -3,9 +3,11 @@ package tasks
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -20,14 +22,20 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 		return nil, messages.Errorf(messages.Invalid, op, subject, "a @durable function can be rerun only with its original arguments").
 			WithHint("submit a new call instead")
 	}
+	content := fmt.Sprint(calls.IDText(old.Id), " ", m.FromTurn, " ", m.SameCode)
+	if m.AskAgain {
+		if refusal := model.KnowsRepair(w.cluster.Level(), messages.LevelJournalChecks, op, subject); refusal != nil {
+			return nil, refusal
+		}
+		content += " ask again"
+	}
 	home := messages.CallIDFrom(old.Id).Partition()
-	call := &messages.Enqueue{Id: messages.NewCallID(key, home, 0).Bytes(), Owner: owner,
-		Content: target.Fingerprint(fmt.Sprint(calls.IDText(old.Id), " ", m.FromTurn, " ", m.SameCode))}
+	call := &messages.Enqueue{Id: messages.NewCallID(key, home, 0).Bytes(), Owner: owner, Content: target.Fingerprint(content)}
 	successor, err := w.Calls.Successor(ctx, op, old)
 	if err != nil {
 		return nil, err
 	}
-	enqueued, position, err := w.propose(ctx, home, &messages.RerunCall{Call: call, Of: old.Id, FromTurn: m.FromTurn, SameCode: m.SameCode, Successor: successor})
+	enqueued, position, err := w.propose(ctx, home, &messages.RerunCall{Call: call, Of: old.Id, FromTurn: m.FromTurn, SameCode: m.SameCode, Successor: successor, AskAgain: m.AskAgain})
 	if err != nil {
 		return nil, err
 	}
@@ -38,6 +46,10 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	response := &messages.SubmitResponse{Id: id, State: calls.StateWord(enqueued.GetState()), Duplicate: enqueued.GetDuplicate(), Dropped: enqueued.GetDropped(), Position: position}
 	if len(old.Again) > 0 && !response.Duplicate {
 		response.Warning = fmt.Sprintf("the call was already rerun as %s, so this rerun repeats that work", calls.IDText(old.Again))
+	}
+	response.ReusedAnswers = enqueued.GetKeptAnswers()
+	if dropped := enqueued.GetDroppedAnswers(); len(dropped) > 0 {
+		response.Warning = strings.TrimPrefix(response.Warning+"; the rerun drops answers to "+strings.Join(dropped, ", ")+", so send them again", "; ")
 	}
 	return response, nil
 }

@@ -186,6 +186,9 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 		response, err := w.rerunDurable(bounded, op, old, m, key, owner)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, "call "+m.Id))
 	}
+	if m.AskAgain {
+		return nil, messages.Errorf(messages.Invalid, op, "call "+m.Id, "only the rerun of a durable call can ask a changed question again")
+	}
 	if m.FromTurn != 0 {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "the from_turn field applies only to calls of durable functions")
 	}

@@ -24,6 +24,9 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	}
 	p := ctx.Processor(c.Processor)
 	limited := p.Config.GetRatelimit()
+	if ctx.Partition.Level >= messages.LevelJournalChecks {
+		p.AddSources(ctx.Tx, ctx.Now, c)
+	}
 	p.Replaced(ctx.Tx, ctx.Partition.Level, ctx.Now, c)
 	if p.Config.GetCanary().GetId() != c.Canary.GetId() {
 		processor.DropCounts(ctx.Tx, p.ID)

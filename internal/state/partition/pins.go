@@ -102,6 +102,9 @@ func WorkflowPins(view kv.View, q *messages.WorkflowPinsQuery) []*messages.Workf
 // QueryPins is PinnedCode for a query, which can also ask for the numbers of stalled calls.
 func QueryPins(view kv.View, q *messages.PinsQuery) []*messages.Pin {
 	pins := PinnedCode(view, q.GetProcessor())
+	if q.GetPatches() {
+		pins = withPatchWarnings(view, q.Processor, pins)
+	}
 	if !q.GetStalled() || journal.StalledCount(view, 0) == 0 {
 		return pins
 	}

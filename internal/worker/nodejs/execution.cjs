@@ -7,6 +7,7 @@ const { createHash } = require('node:crypto');
 const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
+const { Answers } = require('./answers.cjs');
 const { Branches } = require('./branches.cjs');
 const { bounded } = require('./failures.cjs');
 const { Site, Wait } = require('./pending.cjs');
@@ -18,7 +19,7 @@ const { Transaction } = require('./transaction.cjs');
 
 /**
  * @typedef {import('./transaction.cjs').Request} Request
- * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, order?: number, reason?: string, ask?: string}} Input
+ * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, order?: number, reason?: string, ask?: string, question_hash?: string, ask_again?: boolean}} Input
  * @typedef {InstanceType<typeof Wait>} AnyWait
  * @typedef {(value: any) => unknown} Convert
  * @typedef {(enter: (code: () => unknown) => unknown) => unknown} Closure passes a step's code to enter, in the asynchronous context of its step()
@@ -93,6 +94,7 @@ class Execution extends Transaction {
   timers = new Timers();
   shields = new Shields();
   replies = new Replies();
+  answers = new Answers();
   branches = new Branches();
   tags = new Tags({}, true);
   /** What the callers of shield() await, until its code has ended. @type {Set<AnyWait>} */
@@ -112,7 +114,7 @@ class Execution extends Transaction {
   itemBytes = 0;
   /** @type {Child[]} */
   failed = [];
-  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}>} */
+  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, hash?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}>} */
   waits = new Map();
   /** The open waits for events that began in this turn. @type {Set<AnyWait>} */
   newWaits = new Set();
@@ -221,7 +223,8 @@ class Execution extends Transaction {
   /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] @param {Convert} [parse] @param {() => string | undefined} [schema] */
   event(name, timeout, question, reply, parse, schema) {
     const expired = () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) });
-    const received = this.wait(name, timeout, expired, { question, schema, replies: reply && true, parse: parse && AsyncResource.bind(parse) });
+    const hash = question && createHash('sha256').update(canonical(question)).digest('hex').slice(0, 16);
+    const received = this.wait(name, timeout, expired, { question, hash, schema, replies: reply && true, parse: parse && AsyncResource.bind(parse) });
     if (!reply) return this.shields.markEvent(received);
     const handled = received.then((input) => this.replies.handle(input, reply, (error) => this.cancelled && error instanceof Cancelled));
     handled.catch(() => {}); // like every wait, it is not an unhandled rejection
@@ -233,14 +236,17 @@ class Execution extends Transaction {
     return new Set([...this.waits.values()].flatMap(({ event }) => event ?? []));
   }
 
-  /** Returns an answer with its parsed value. If it does not fit, it is logged and skipped. @param {Input} input @param {Convert} [parse] */
-  parsed(input, parse) {
-    if (!parse || input.error) return input;
+  /** Returns an answer with its parsed value. If it does not fit, it is logged and skipped. @param {Input} input @param {Convert} [parse] @param {string} [hash] of the wait's question */
+  parsed(input, parse, hash) {
     try {
-      return { ...input, value: parse(input.value ?? null) };
+      if (this.answers.isStale(input, hash)) throw new Error('the question has changed since it was answered');
+      const answer = !parse || input.error ? input : { ...input, value: parse(input.value ?? null) };
+      this.answers.accept(input, hash);
+      return answer;
     } catch (error) {
       const reason = `${error instanceof Error ? error.message : error}`;
       const message = String(bounded(`the answer to ${input.event} does not fit the event: ${reason}`, MAX_REJECTION));
+      this.answers.reject(input, reason);
       this.replies.discard(input.number, reason);
       console.warn(`skipped an answer: ${message}`);
       if (input.ask) this.replies.reject(input.ask, message);
@@ -255,12 +261,12 @@ class Execution extends Transaction {
     return error ? { error: remoteError(error) } : { value: hasHandler ? input : value };
   }
 
-  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}} [details] */
+  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, hash?: string, schema?: () => string | undefined, replies?: boolean, parse?: Convert}} [details] */
   wait(event, duration, expired, details = {}) {
     const wait = new Wait();
     const unread = event && this.running ? this.unread.get(event) : undefined;
     let early;
-    while (!early && unread?.length) early = this.parsed(/** @type {Input} */ (unread.shift()), details.parse);
+    while (!early && unread?.length) early = this.parsed(/** @type {Input} */ (unread.shift()), details.parse, details.hash);
     if (early) wait.settle(this.consume(early, details.replies));
     else if (duration !== undefined && duration <= 0 && !(event && this.version >= 2)) wait.settle(expired());
     else if (this.running) {
@@ -350,9 +356,9 @@ class Execution extends Transaction {
     if (input.kind === 'outcome') return this.complete(input);
     if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason));
     const name = input.kind === 'event' ? (input.event ?? '') : null;
-    for (const [wait, { event, replies, parse }] of this.waits) {
+    for (const [wait, { event, replies, parse, hash }] of this.waits) {
       if (event !== name) continue;
-      const answer = this.parsed(input, parse);
+      const answer = this.parsed(input, parse, hash);
       return answer ? this.close(wait, this.consume(answer, replies)) : void this.newWaits.add(wait); // it needs another answer
     }
     if (!this.unread.get(name)?.push(input)) this.unread.set(name, [input]);

@@ -16,7 +16,7 @@ const MAX_WAITS = 32; // MaxWaits of package messages
 /**
  * @typedef {InstanceType<typeof import('./execution.cjs').Child>} Child
  * @typedef {{kind: string, number: number, target?: string, digest: string, ordinal?: number, line?: string}} RecordedRequest
- * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, patches?: string[], records_patches?: boolean, requests?: RecordedRequest[]}} Turn
+ * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, patches?: string[], records_patches?: boolean, accepted?: number[], discarded?: number[], ask_again?: boolean, lists_awaited?: boolean, awaited?: string[], requests?: RecordedRequest[]}} Turn
  * @typedef {{state: 'suspended' | 'continued' | 'finished' | 'failed' | 'cancelled', members: string[], value?: unknown}} Ending value is the result or the error
  */
 
@@ -89,16 +89,18 @@ class Coroutine {
   async run(turn) {
     const { execution } = this;
     execution.replaying = false;
+    const problem = execution.answers.replayProblem(turn, () => this.unanswered().map(([, { event = '' }]) => event));
+    if (problem) throw this.stall('mismatch', '', problem);
     await this.advance(turn);
-    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`, ...execution.replies.members(), ...execution.branches.members()];
+    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`, ...execution.replies.members(), ...execution.branches.members(), ...execution.answers.members()];
     if (execution.items.length) members.push(`"items":[${execution.items.splice(0)}]`);
     const requests = this.take();
     if (requests.length) members.push(`"requests":[${requests}]`);
     if (execution.unsent.size) members.push('"more":true');
     else if (this.end && !execution.steps.size) return this.ending(this.end, members);
     const awaits = [];
-    for (const [wait, { event, since, timer, question, schema, replies }] of this.unanswered().slice(0, MAX_AWAITS)) {
-      const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies, schema: schema?.() });
+    for (const [wait, { event, since, timer, question, hash, schema, replies }] of this.unanswered().slice(0, MAX_AWAITS)) {
+      const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies, schema: schema?.(), question_hash: hash });
       awaits.push(question ? `${text.slice(0, -1)},"question":${question}}` : text);
     }
     const waits = [];
@@ -146,6 +148,7 @@ class Coroutine {
     execution.newWaits.clear();
     execution.tags.beginTurn();
     execution.branches.begin(turn, execution.replaying);
+    execution.answers.begin(turn, execution.replaying);
     execution.replies.clear();
     this.inputs.push(...(turn.inputs ?? []));
     if (execution.version >= 2 && this.inputs.length > 1) this.inputs = inOrder(this.inputs, execution.version);
@@ -166,6 +169,7 @@ class Coroutine {
     } finally {
       execution.running = false;
     }
+    if (execution.answers.conflict) throw this.stall('mismatch', '', execution.answers.conflict);
     if (this.end?.threw && this.end.value instanceof Snooze) throw this.stall('forbidden_io', '', 'Snooze cannot be used in a durable function; use sleep(), or snooze in a step');
     if (!this.end && !this.awaited()) execution.forbid('wait for anything but calls, sleeps and events');
     this.checkAllowed();

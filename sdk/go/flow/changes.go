@@ -26,6 +26,7 @@ type turnChanges struct {
 	Runtime       string    `json:"runtime"`
 	Version       int       `json:"version"`
 	Items         []raw     `json:"items,omitempty"`
+	Accepted      []int     `json:"accepted,omitempty"`
 	Discarded     []misfit  `json:"discarded,omitempty"`
 	Replies       []reply   `json:"replies,omitempty"`
 	Deadline      int64     `json:"deadline,omitempty"`
@@ -63,6 +64,8 @@ type awaited struct {
 	Question raw    `json:"question,omitempty"`
 	Replies  bool   `json:"replies,omitempty"`
 	Schema   string `json:"schema,omitempty"`
+
+	QuestionHash string `json:"question_hash,omitempty"`
 }
 
 // A misfit is an answer that did not decode.

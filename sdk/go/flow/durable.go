@@ -56,8 +56,9 @@ type Durable struct {
 	randoms     uint64
 
 	answers      map[string][]input // those that no wait has selected, by event
-	owed         []string           // the selected asks without a reply
-	cancellation *input             // until a wait has reported it
+	checks       answerChecks
+	owed         []string // the selected asks without a reply
+	cancellation *input   // until a wait has reported it
 	cancelled    bool
 	shields      int
 

@@ -3,6 +3,7 @@ package flow
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"slices"
@@ -183,6 +184,7 @@ func (d *Durable) nextAnswer(event string, answer reflect.Type, replies bool, op
 	o, err := readOptions(onWait, options)
 	if err == nil && o.question != nil {
 		w.Question, err = encode(d.blobs(), "the question", o.question, maxStored)
+		w.QuestionHash = fmt.Sprintf("%.8x", sha256.Sum256(canonical(w.Question)))
 	}
 	if err := cmp.Or(err, checkEvent(event)); err != nil {
 		return d.reject(err)
@@ -204,11 +206,15 @@ func waitAtMost[T any](d *Durable, next Future[T], timeout time.Duration) (zero 
 func (d *Durable) skipMisfits(w *eventWait) (skipped bool) {
 	for ; len(d.answers[w.Event]) > 0; skipped = true {
 		_, err := w.decode(d.answers[w.Event][0])
+		if d.checks.isStale(d.answers[w.Event][0], w) {
+			err = rejectf(ErrBadValue, "the question has changed since it was answered")
+		}
 		if err == nil {
 			break
 		}
 		d.Logger().Warn("skipped an answer", "event", w.Event, "error", err)
 		in := d.takeAnswer(w)
+		d.checks.reject(&d.turn, in, err)
 		d.misfits = append(d.misfits, misfit{in.Number, fmt.Sprintf("%.256v", err)})
 		d.replyOnce(in.Ask, nil, err)
 	}
@@ -233,6 +239,7 @@ func (d *Durable) takeAnswer(w *eventWait) input {
 // consume completes a future with its oldest answer, which fits.
 func (d *Durable) consume(f *future) {
 	in := d.takeAnswer(f.event)
+	d.checks.accept(in, f.event)
 	f.at = in.moment()
 	if f.answer, f.err = f.event.decode(in); in.Error != nil {
 		f.err = in.Error.remote("")

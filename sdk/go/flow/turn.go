@@ -30,7 +30,10 @@ type turn struct {
 	UnreadAnswers                 bool  `json:"unread_answers"`
 	NextAnswer                    int64 `json:"next_answer"`
 	RecordsPatches                bool  `json:"records_patches"`
-	Patches                       []string
+	AskAgain                      bool  `json:"ask_again"`
+	ListsAwaited                  bool  `json:"lists_awaited"`
+	Patches, Awaited              []string
+	Accepted, Discarded           []int
 	Inputs                        []input
 	Requests                      []request
 	History                       []turn
@@ -42,6 +45,8 @@ type input struct {
 	Time, Order                     int64
 	Value                           raw
 	Error                           *failure
+	QuestionHash                    string `json:"question_hash"`
+	AskAgain                        bool   `json:"ask_again"`
 }
 
 func (in *input) moment() moment {
@@ -143,6 +148,10 @@ func (d *Durable) conclude(result []byte, err error) {
 
 // advance delivers a turn's inputs, and runs the function until it waits for something else.
 func (d *Durable) advance(t turn) error {
+	if err := d.checkReplayedAnswers(&t); err != nil {
+		return err
+	}
+	d.checks.begin(&t)
 	for _, in := range t.Inputs {
 		d.deliver(in)
 	}
@@ -150,6 +159,9 @@ func (d *Durable) advance(t turn) error {
 	d.turn, d.items, d.itemBytes, d.replies, d.misfits, d.patches, d.tags.changes = t, nil, 0, nil, nil, nil, nil
 	if d.end == nil && d.misused() == nil {
 		d.resume()
+	}
+	if d.misused() == nil && d.checks.conflict != "" {
+		return d.mismatch("", d.checks.conflict)
 	}
 	if d.misused() == nil && d.end != nil && d.end.snoozed {
 		return stallf(errForbidden, "Snooze cannot be used in a durable function; sleep with d.Sleep, or snooze in a step")
@@ -213,7 +225,7 @@ func (d *Durable) deadline() int64 {
 
 // respond returns the response for a new turn, and whether the round continues after it.
 func (d *Durable) respond() (response wire.Response, continues bool) {
-	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits}
+	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits, Accepted: d.checks.takeAccepted()}
 	d.describePatches(t)
 	requests, c := d.takeRequests(), changes{}
 	t.More = len(d.unsent) > 0

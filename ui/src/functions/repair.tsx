@@ -9,6 +9,8 @@ import { Text } from "../common/text";
 import { refresh } from "../live/live";
 
 const batch = 100; // calls in one request
+const levelJournalChecks = 14; // the first feature level that can ask again
+const listedEvents = 16;
 const examples = 3; // calls that are linked for each outcome
 
 /** What each outcome means, in the order of the list. The first two are worded for a preview. */
@@ -39,13 +41,14 @@ export function RepairButton({ socket }: { socket: string }) {
 }
 
 function RepairDialog({ socket, close }: { socket: string; close: () => void }) {
-  const [form, setForm] = useState({ step: "", code: "", from: "" });
+  const [form, setForm] = useState({ step: "", code: "", from: "", askAgain: true });
   const [shown, setShown] = useState<{ calls: RepairedCall[]; preview: boolean }>();
   const [progress, setProgress] = useState<number>(); // calls examined by the running operation
   const [error, setError] = useState<ApiError>();
   const running = useRef<AbortController>(undefined);
   useEffect(() => () => running.current?.abort(), []);
   const change = (fields: Partial<typeof form>) => (setForm({ ...form, ...fields }), setShown(undefined));
+  const codes = form.code.split(",").map((code) => code.trim());
   const selected = shown?.preview ? shown.calls.filter((call) => call.plan) : [];
 
   /** run sends the calls in batches. After an error it shows only what a repair has done, never a partial preview. */
@@ -56,8 +59,11 @@ function RepairDialog({ socket, close }: { socket: string; close: () => void }) 
     setShown(undefined);
     setProgress(0);
     try {
+      const [code, ...moreCodes] = codes;
+      const askAgain = form.askAgain && ((await callApi("Objects/GetNetwork", {}, signal)).featureLevel ?? 0) >= levelJournalChecks;
+      setForm({ ...form, askAgain });
       for await (const ids of pages(signal)) {
-        const response = await callApi("Journals/Repair", { ids, step: form.step.trim(), code: form.code.trim(), from: form.from.trim(), dryRun: preview, timeout: "60000" }, signal);
+        const response = await callApi("Journals/Repair", { ids, step: form.step.trim(), code, ...(moreCodes.length ? { moreCodes } : {}), ...(askAgain ? { askAgain } : {}), from: form.from.trim(), dryRun: preview, timeout: "60000" }, signal);
         calls.push(...(response.calls ?? []).filter((call) => call.outcome && call.outcome !== "CALL_REPAIR_UNAFFECTED"));
         setProgress((before = 0) => before + ids.length);
       }
@@ -72,8 +78,10 @@ function RepairDialog({ socket, close }: { socket: string; close: () => void }) 
     const ids = selected.map((call) => call.id ?? "").reverse();
     void run(() => Array.from({ length: Math.ceil(ids.length / batch) }, (_, i) => ids.slice(i * batch, (i + 1) * batch)), false);
   };
+  const reused = [...new Set(selected.flatMap((call) => call.plan?.answers ?? []))].slice(0, listedEvents);
+  const unmatched = shown?.preview && shown.calls.length && codes.length > 1 ? codes.filter((code) => !shown.calls.some((call) => call.codes?.includes(code))) : [];
   const busy = progress !== undefined;
-  const field = (name: keyof typeof form, label: string, placeholder: string) => (
+  const field = (name: "step" | "code" | "from", label: string, placeholder: string) => (
     <label>
       {label}
       <input value={form[name]} placeholder={placeholder} spellCheck={false} disabled={busy} onChange={(event) => change({ [name]: event.target.value })} />
@@ -85,8 +93,13 @@ function RepairDialog({ socket, close }: { socket: string; close: () => void }) 
       {field("step", "Step or socket with the bug", "shop.price")}
       {field("code", "Release label, version or commit that it ran on", "1.4")}
       {field("from", "Repeat from an earlier step or socket (optional)", "shop.reserve")}
+      <label className="switch">
+        <input type="checkbox" checked={form.askAgain} disabled={busy} onChange={(event) => change({ askAgain: event.target.checked })} /> Ask again if a question has changed
+      </label>
       {busy && <p className="muted" role="status">{count(progress, "call")} examined…</p>}
       {shown && <Outcomes {...shown} startFrom={(from) => change({ from })} />}
+      {reused.length > 0 && <p className={form.askAgain ? "muted" : "warn"}>The answers to {reused.join(", ")} would be reused, {form.askAgain ? "unless" : "even if"} their question changes.</p>}
+      {unmatched.length > 0 && <p className="warn">No call ran that step on {unmatched.join(" or ")}.</p>}
       {error && <ErrorMessage error={error} />}
       <footer>
         <button onClick={close}>{busy ? "Stop" : "Close"}</button>

@@ -37,5 +37,13 @@ func rerunHint(net *client.Client, call *messages.CallInfo) string {
 		}
 		return previews[0].Error.Reason
 	}
-	return "flowcli workflow show " + call.Id + " shows the call's turns; after a fix, spawn the code and run: flowcli rerun " + call.Id
+	return "flowcli workflow show " + call.Id + " shows the call's turns; after a fix, spawn the code and run: flowcli rerun " + call.Id + RepairHint(call)
+}
+
+// RepairHint returns a clause that recommends a repair for a failed durable call, or "" if none applies.
+func RepairHint(call *messages.CallInfo) string {
+	if view.CallState(call) != "failed" {
+		return ""
+	}
+	return "; to rerun failed calls with their keys and answers, use `flowcli workflow upgrade -s " + call.Socket + " --state failed --from STEP --ask-again`"
 }

@@ -53,7 +53,7 @@ With --stalled, stalled calls and steps continue under their own IDs, with all t
 		if call.IsWorkflow || call.Workflow != "" || call.Kind.Durable() {
 			return rerunWorkflow(cmd, []string{id})
 		}
-		for _, flag := range []string{"from", "data", "input", "same-code"} {
+		for _, flag := range []string{"from", "data", "input", "same-code", "ask-again"} {
 			if cmd.Flag(flag).Changed {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "this flag applies only to workflows, but %s is an ordinary call to socket %s", id, call.Socket).
 					WithHint("to change the call's arguments before a rerun, use: flowcli dead edit %s", id)

@@ -15,11 +15,12 @@ import (
 // so it covers all of them.
 type patchTally struct {
 	patches    map[string]*patchUse
-	open       int    // durable calls
-	elsewhere  int    // open calls that are pinned to other code than the current one
-	upgradable string // the socket of one of those
-	partial    bool   // an open call was not replayed
-	recorded   bool   // a journal has the name of a patch
+	dropped    map[string]branchUse // the open calls whose patch the working files lack, by the text of the note
+	open       int                  // durable calls
+	elsewhere  int                  // open calls that are pinned to other code than the current one
+	upgradable string               // the socket of one of those
+	partial    bool                 // an open call was not replayed
+	recorded   bool                 // a journal has the name of a patch
 }
 
 // patchUse describes a name that the working files give to patched.
@@ -51,6 +52,7 @@ func (t *patchTally) add(r *messages.Recording, replayed *messages.Changes, curr
 	t.recorded = t.recorded || slices.ContainsFunc(r.Turns, func(turn *messages.Turn) bool { return len(turn.Patches) > 0 })
 	if open {
 		t.open++
+		t.addDropped(r, replayed)
 		t.partial = t.partial || replayed == nil && len(r.Turns) > 0
 		if !isCurrent {
 			t.elsewhere, t.upgradable = t.elsewhere+1, r.Call.Socket
@@ -70,6 +72,27 @@ func (t *patchTally) add(r *messages.Recording, replayed *messages.Changes, curr
 	}
 }
 
+// addDropped counts the patches that an open call uses on its own code, but not in its replay.
+func (t *patchTally) addDropped(r *messages.Recording, replayed *messages.Changes) {
+	if replayed == nil || len(r.Turns) == 0 {
+		return
+	}
+	if t.dropped == nil {
+		t.dropped = map[string]branchUse{}
+	}
+	last, used := r.Turns[len(r.Turns)-1], slices.Concat(replayed.OldBranches, replayed.NewBranches)
+	for branch, names := range map[string][]string{"old": last.OldBranches, "new": last.NewBranches} {
+		for _, name := range names {
+			if !slices.Contains(used, name) {
+				text := fmt.Sprintf("on the %s branch of patch %s, which the working files do not use; they must keep that branch's code", branch, name)
+				use := t.dropped[text]
+				use.add(r.Call.Id)
+				t.dropped[text] = use
+			}
+		}
+	}
+}
+
 // enforce makes the mismatches of old open calls count if the processor uses patches, because one build then
 // serves all its calls. Other processors may keep a node for each old version, so theirs stay notes.
 func (t *patchTally) enforce(r *checkReport) {
@@ -84,6 +107,9 @@ func (t *patchTally) enforce(r *checkReport) {
 func (t *patchTally) report(r *checkReport, processor string) {
 	g := r.group(processor, "open call")
 	g.total = t.open
+	for _, text := range slices.Sorted(maps.Keys(t.dropped)) {
+		g.findings = append(g.findings, &checkFinding{problem{level: levelNote, key: text, text: text}, g, t.dropped[text].calls, t.dropped[text].example})
+	}
 	for _, name := range slices.Sorted(maps.Keys(t.patches)) {
 		use := t.patches[name]
 		branch, verdict := use.fresh, "which can be removed"

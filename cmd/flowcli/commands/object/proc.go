@@ -48,6 +48,10 @@ func newControl(c *cli.CLI, action, short string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		var before *messages.ObjectResponse
+		if action == "restart" {
+			before, _ = net.Get(cmd.Context(), messages.Kind_KIND_PROCESSOR, name) // only for a warning
+		}
 		r, err := control(cmd.Context(), net, name, action, force)
 		if err != nil {
 			return err
@@ -55,6 +59,7 @@ func newControl(c *cli.CLI, action, short string) *cobra.Command {
 		c.Notef("processor %s: requested status is %s, current status is %s", r.Object.GetName(), r.Object.GetRequestedStatus(), objects.StatusText(r.Object))
 		if action == "restart" {
 			notePinned(c, r.Object)
+			objects.NoteResumed(c, before.GetObject())
 		}
 		if strings.HasPrefix(r.Object.GetMessage(), view.NoCPU) {
 			objects.NoteCPUShortage(cmd.Context(), c, r.Object)

@@ -56,7 +56,7 @@ func (s *spawning) settleSource(ctx context.Context) error {
 			*r.wants, s.paths = "", append(s.paths, path)
 		default:
 			if *r.wants = r.has; r.has != "" && r.flag != "branch" {
-				s.step("processor %s is pinned with --%s %s; to follow its branch again, run: flowcli spawn -n %[1]s --%[2]s ''", s.processor.Name, r.flag, r.has)
+				s.step("warning: processor %s is pinned with --%s %s, so the commits of its branch are not deployed; to follow its branch again, run: flowcli spawn -n %[1]s --%[2]s ''", s.processor.Name, r.flag, r.has)
 			}
 		}
 	}

@@ -462,6 +462,7 @@ func (s *spawning) renew(ctx context.Context, there *messages.Object) error {
 	p := restarted.Object.GetProcessor()
 	s.pending, s.canary, s.commit = p.GetServing() != nil, p.GetCanaryRun() != nil, p.GetResolvedCommit()
 	s.step("processor %s: restarting", name)
+	objects.NoteResumed(s.c, there)
 	return nil
 }
 

@@ -58,7 +58,8 @@ A durable call stays on the code that it started with. This command replays the 
 recorded history on the current code. If the current code makes the same requests as the old
 code did, the call continues on the current code, even if it was stalled. Its stalled steps
 and child calls then get one more attempt, on that code.
-Otherwise nothing changes, and the error names the difference.
+Otherwise nothing changes, and the error names the difference. If older code would take
+another branch of a patch, the call stalls instead, and upgrading it again accepts that.
 
 --from also rewinds each call to where it first called a socket or ran a step, and repeats
 its work from there. Only the earlier history must match. The call keeps its ID, its key and
@@ -70,8 +71,11 @@ With filters, calls on the current code are skipped, so you can safely repeat th
 they have moved to the fix since. An unfinished call is rewound to that step, or to an earlier
 --from. A failed call is rerun, and its idempotency key then leads to the rerun. A call that
 compensated needs a --from that keeps no earlier child call, unless you name its ID.
-Repeating the command repeats no work.`,
-		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil\nflowcli workflow upgrade -s shop.fulfil --from shop.reserve --dry-run\nflowcli workflow upgrade -s shop.fulfil --ran shop.price=1.4",
+Repeating the command repeats no work.
+
+--state failed --from STEP reruns failed calls in the same way, whichever code they ran on.
+All these forms reuse answers. With --ask-again, a changed question needs a new answer.`,
+		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil\nflowcli workflow upgrade -s shop.fulfil --from shop.reserve --dry-run\nflowcli workflow upgrade -s shop.fulfil --ran shop.price=1.4 --ask-again\nflowcli workflow upgrade -s shop.fulfil --state failed --from shop.charge",
 	}
 	timeout := &flagvalue.Duration{DefaultUnit: time.Second, Value: time.Minute}
 	cmd.Flags().Var(timeout, "timeout", "how long to wait for each call to be replayed on the current code, in seconds or with a unit; 0 means no timeout (default 1m)")

@@ -29,29 +29,59 @@ func outcomeOf(call *messages.RepairedCall) messages.CallRepair {
 	return call.Outcome
 }
 
-// repairer implements `workflow upgrade --ran`.
+// repairer implements `workflow upgrade --ran`. Without codes, it implements `--state failed --from`.
 type repairer struct {
 	*rewinder
-	step, code string
+	step    string
+	codes   []string
+	unknown []string // the codes that no call has matched so far
 }
 
-// newRepairer parses the value of --ran. A step's name can contain "=", but a label cannot.
-func newRepairer(cmd *cobra.Command, r *rewinder) (*repairer, error) {
-	at := strings.LastIndexByte(r.ran, '=')
-	if at < 1 || at == len(r.ran)-1 {
-		return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--ran needs STEP=CODE, where CODE is a release label, a version or a commit").
-			WithHint("for example, --ran shop.price=1.4")
+// newRepairer parses the values of --ran. A step's name can contain "=" and ",", but a label cannot.
+func newRepairer(cmd *cobra.Command, rewind *rewinder) (*repairer, error) {
+	invalid := messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--ran needs STEP=CODE, where CODE is a release label, a version or a commit").
+		WithHint("for example, --ran shop.price=1.4, or for several releases of one step, --ran shop.price=1.4,1.5")
+	r := &repairer{rewinder: rewind}
+	for _, value := range rewind.ran {
+		at := strings.LastIndexByte(value, '=')
+		if at < 1 || r.step != "" && r.step != value[:at] {
+			return nil, invalid
+		}
+		r.step, r.codes = value[:at], append(r.codes, strings.Split(value[at+1:], ",")...)
 	}
-	return &repairer{r, r.ran[:at], r.ran[at+1:]}, nil
+	if len(r.codes) == 0 || slices.Contains(r.codes, "") {
+		return nil, invalid
+	}
+	r.codes = slices.Compact(r.codes)
+	r.unknown = slices.Clone(r.codes)
+	return r, nil
+}
+
+func (r *repairer) code() string { return strings.Join(r.codes, " or ") }
+
+// summary is repairSummary with the answers that a forecast would reuse.
+func (r *repairer) summary(results []*messages.RepairedCall, forecast bool) string {
+	answers := reusedAnswers{}
+	for _, call := range results {
+		answers.add(call.Plan)
+	}
+	return repairSummary(results, forecast) + answers.sentences(r.askAgain)
 }
 
 // send repairs calls in batches, and returns the results of the affected calls that it has reached.
 func (r *repairer) send(ctx context.Context, net *client.Client, ids []string, dryRun, named bool) (affected []*messages.RepairedCall, err error) {
 	for batch := range slices.Chunk(ids, repairBatch) {
-		results, err := net.RepairCalls(ctx, &messages.RepairCallsRequest{Ids: batch, Step: r.step, Code: r.code, From: r.from,
-			AllowCompensated: named, DryRun: dryRun, Timeout: r.timeout.Value.Milliseconds()})
+		request := &messages.RepairCallsRequest{Ids: batch, Step: r.step, Failed: len(r.codes) == 0, AskAgain: r.askAgain, From: r.from,
+			AllowCompensated: named, DryRun: dryRun, Timeout: r.timeout.Value.Milliseconds()}
+		if !request.Failed {
+			request.Code, request.MoreCodes = r.codes[0], r.codes[1:]
+		}
+		results, err := net.RepairCalls(ctx, request)
 		if err != nil {
 			return affected, err
+		}
+		for _, call := range results {
+			r.unknown = slices.DeleteFunc(r.unknown, func(code string) bool { return slices.Contains(call.Codes, code) })
 		}
 		affected = append(affected, slices.DeleteFunc(results, func(c *messages.RepairedCall) bool { return c.Outcome == messages.CallRepair_CALL_REPAIR_UNAFFECTED })...)
 	}
@@ -69,6 +99,7 @@ func (r *repairer) one(ctx context.Context, net *client.Client, id string) error
 	if err := r.checkStep(ctx, net, []string{id}, results); err != nil {
 		return err
 	}
+	r.noteUnmatched(1, results)
 	return r.report(results)
 }
 
@@ -77,6 +108,7 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 	ctx := cmd.Context()
 	var planned []*messages.RepairedCall
 	var newest []string
+	examined := 0
 	wanted.Durable = true
 	err := calls.ForEachMatch(ctx, r.c, net, wanted, func(page []*messages.CallInfo) error {
 		var ids []string
@@ -85,6 +117,7 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 				ids = append(ids, call.Id)
 			}
 		}
+		examined += len(ids)
 		affected, err := r.send(ctx, net, ids, true, false)
 		planned, newest = append(planned, affected...), append(newest, ids[:min(len(ids), sampledJournals-len(newest))]...)
 		return err
@@ -95,6 +128,7 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 	if err != nil {
 		return err
 	}
+	r.noteUnmatched(examined, planned)
 	var selected []string
 	var skipped []*messages.RepairedCall
 	for _, call := range slices.Backward(planned) { // oldest first
@@ -107,7 +141,7 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 	if r.dryRun || len(selected) == 0 {
 		return r.report(planned)
 	}
-	if err := r.c.Confirm(cmd, r.yes, repairSummary(planned, true)); err != nil {
+	if err := r.c.Confirm(cmd, r.yes, r.summary(planned, true)); err != nil {
 		return err
 	}
 	done, err := r.send(ctx, net, selected, false, false)
@@ -118,25 +152,39 @@ func (r *repairer) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 	return r.report(append(done, skipped...))
 }
 
+// noteUnmatched reports the parts of the selection that have matched nothing.
+func (r *repairer) noteUnmatched(examined int, affected []*messages.RepairedCall) {
+	onlyUnknown := countOutcomes(affected)[messages.CallRepair_CALL_REPAIR_UNKNOWN] == int64(len(affected))
+	switch {
+	case len(r.codes) == 0 && examined == 0:
+		r.c.Notef("no failed durable call matches the filters")
+	case len(r.codes) == 0 && examined > len(affected):
+		r.c.Notef("skipped %s that never requested %s; use an earlier --from", view.Counted(int64(examined-len(affected)), "failed call"), r.step)
+	case len(r.unknown) > 0 && (onlyUnknown || len(r.codes) > 1): // an older node does not report the codes that match
+		r.c.Notef("warning: no selected call ran %s on %s; check the label or hash with `flowcli ls commits NAME`, and use at least 7 characters of a hash", r.step, strings.Join(r.unknown, " or "))
+	case len(affected) == 0:
+		r.c.Notef("no selected call ran %s on %s; `flowcli workflow show ID` lists the steps of a call", r.step, r.code())
+	}
+}
+
 // report lists the affected calls, and returns an error if some of them still need a repair.
 func (r *repairer) report(results []*messages.RepairedCall) error {
 	if err := r.list(results); err != nil {
 		return err
 	}
 	if len(results) == 0 {
-		r.c.Notef("no selected call ran %s on %s; `flowcli workflow show ID` lists the steps of a call", r.step, r.code)
 		return nil
 	}
-	r.c.Notef("%s", repairSummary(results, r.dryRun))
+	r.c.Notef("%s", r.summary(results, r.dryRun))
 	counts, from := countOutcomes(results), ""
 	for _, call := range results {
 		from = cmp.Or(from, call.From)
 	}
 	if counts[messages.CallRepair_CALL_REPAIR_CURRENT] > 0 {
-		r.c.Notef("%s is still the current code, so unfinished calls were skipped; deploy the fix, and repeat the command", r.code)
+		r.c.Notef("%s is still the current code, so unfinished calls were skipped; deploy the fix, and repeat the command", r.code())
 	}
 	if counts[messages.CallRepair_CALL_REPAIR_PINNED] > 0 {
-		r.c.Notef("the pinned calls will still run %s on %s while it has a node; to move them to the current code, repeat the command without --ran and --from", r.step, r.code)
+		r.c.Notef("the pinned calls will still run %s on %s while it has a node; to move them to the current code, repeat the command without --ran and --from", r.step, r.code())
 	}
 	left := counts[messages.CallRepair_CALL_REPAIR_FAILED] + counts[messages.CallRepair_CALL_REPAIR_COMPENSATED]
 	if pending := counts[pendingRewind]; pending > 0 && left == 0 {
@@ -147,6 +195,9 @@ func (r *repairer) report(results []*messages.RepairedCall) error {
 		return nil
 	}
 	failure := messages.Errorf(messages.Conflict, "repair", "calls", "%s could not be repaired", view.Counted(left, "call"))
+	if from != "" && len(r.codes) == 0 {
+		return failure.WithHint("to repeat the work that a compensation may have undone, run `flowcli workflow upgrade` again with --from %s", from)
+	}
 	if from != "" {
 		return failure.WithHint("to repeat the work that a compensation may have undone, run `flowcli workflow upgrade` again with --from %s; to keep that work, name a call's ID", from)
 	}
@@ -165,7 +216,7 @@ func (r *repairer) list(results []*messages.RepairedCall) error {
 		}
 		documents = append(documents, document.Object{{Name: "id", Value: call.Id}, {Name: "outcome", Value: outcome}, {Name: "turn", Value: call.Plan.GetTurn()},
 			{Name: "children", Value: call.Plan.GetChildren()}, {Name: "rerun", Value: document.OrNull(call.Rerun)}, {Name: "from", Value: document.OrNull(call.From)},
-			{Name: "reason", Value: document.OrNull(call.Reason)}})
+			{Name: "reason", Value: document.OrNull(call.Reason)}, {Name: "answers", Value: append([]string{}, call.Plan.GetAnswers()...)}})
 		rows = append(rows, []string{call.Id, outcome, repairDetail(call)})
 	}
 	switch {

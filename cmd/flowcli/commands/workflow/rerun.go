@@ -36,10 +36,11 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 	from := flags.String("from", "", `where to start the rerun: the path of a workflow part, or "root" for the beginning; for a durable function, the number of an entry (turn) in its history; "flowcli workflow show" lists both`)
 	data := defineData(cmd, "new input for the workflow part at which the rerun starts (see --from); use '-' to read it from stdin")
 	same := flags.Bool("same-code", false, "run the same code as the original run instead of the current code")
+	askAgain := flags.Bool("ask-again", false, askAgainUsage)
 	wait := flags.Bool("wait", false, "wait for completion and print the result")
 	timeout := flagvalue.TimeoutFlag(cmd, "how long to wait for the result, in seconds or with a unit; implies --wait")
 	calls.TakesCall(c, cmd, func(cmd *cobra.Command, id string) error {
-		request := &messages.RerunRequest{From: *from, Owner: c.User, SameCode: *same}
+		request := &messages.RerunRequest{From: *from, Owner: c.User, SameCode: *same, AskAgain: *askAgain}
 		var err error
 		if request.Data, err = inputValue(c, cmd, *data); err != nil {
 			return err
@@ -60,6 +61,9 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 		}
 		if sent.Warning != "" {
 			c.Notef("%s", sent.Warning)
+		}
+		if call.GetKind().Durable() && call.Workflow == "" {
+			noteRerun(c, call, sent, *askAgain)
 		}
 		if *wait || cmd.Flag("timeout").Changed {
 			call, err := calls.AwaitWorkflow(cmd.Context(), c, net, sent.Id, *timeout)

@@ -23,7 +23,9 @@ const failedRewindHint = "fix the cause, and repeat the command; if the earlier 
 // rewinder implements `workflow upgrade --from`.
 type rewinder struct {
 	c           *cli.CLI
-	from, ran   string
+	from        string
+	ran         []string
+	askAgain    bool
 	dryRun, yes bool
 	timeout     *flagvalue.Duration
 }
@@ -31,7 +33,8 @@ type rewinder struct {
 func newRewinder(c *cli.CLI, cmd *cobra.Command, timeout *flagvalue.Duration) *rewinder {
 	r := &rewinder{c: c, timeout: timeout}
 	cmd.Flags().StringVar(&r.from, "from", "", "rewind to the first call of this socket, or to the step with this name")
-	cmd.Flags().StringVar(&r.ran, "ran", "", "repair the calls in which a step or socket ran on a release label, version or commit, given as `STEP=CODE`")
+	cmd.Flags().StringArrayVar(&r.ran, "ran", nil, "repair the calls in which a step or socket ran on a release label, version or commit, given as `STEP=CODE`; separate several codes with commas")
+	cmd.Flags().BoolVar(&r.askAgain, "ask-again", false, "with --from or --ran, "+askAgainUsage)
 	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "with --from or --ran, list the calls and count the child calls that would run again, but change nothing")
 	cmd.Flags().BoolVar(&r.yes, "yes", false, "skip the confirmation prompt when rewinding or repairing several calls")
 	return r
@@ -44,14 +47,14 @@ func (r *rewinder) checkFlags(cmd *cobra.Command, _ []string) error {
 			return err
 		}
 	}
-	if r.from == "" && (r.dryRun && r.ran == "" || cmd.Flag("from").Changed) {
+	if r.from == "" && ((r.dryRun || r.askAgain) && len(r.ran) == 0 || cmd.Flag("from").Changed) {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a rewind or a dry run needs --from with the name of a socket or step")
 	}
 	return nil
 }
 
 func (r *rewinder) request(id string, dryRun, skipCurrent bool) *messages.RewindRequest {
-	return &messages.RewindRequest{Id: id, From: r.from, Timeout: r.timeout.Value.Milliseconds(), DryRun: dryRun, SkipCurrent: skipCurrent}
+	return &messages.RewindRequest{Id: id, From: r.from, Timeout: r.timeout.Value.Milliseconds(), DryRun: dryRun, SkipCurrent: skipCurrent, AskAgain: r.askAgain}
 }
 
 // rewindTotals sums the plans of calls.
@@ -59,9 +62,14 @@ type rewindTotals struct {
 	rewound, upgraded, skipped, failed int64
 	children, open                     int64
 	reached                            bool // a call has requested the name, even if it was skipped
+	answers                            reusedAnswers
 }
 
 func (t *rewindTotals) add(p *messages.RewindPlan) {
+	if t.answers == nil {
+		t.answers = reusedAnswers{}
+	}
+	t.answers.add(p)
 	t.reached = t.reached || p.GetTurn() != 0
 	switch {
 	case p.GetSkipped():
@@ -75,7 +83,7 @@ func (t *rewindTotals) add(p *messages.RewindPlan) {
 
 func (r *rewinder) forecast(t rewindTotals) string {
 	return fmt.Sprintf("%s would be rewound to %s, %d only upgraded and %d skipped. %s would run again, of which %d would be cancelled first.",
-		view.Counted(t.rewound, "call"), r.from, t.upgraded, t.skipped, view.Counted(t.children, "child call"), t.open)
+		view.Counted(t.rewound, "call"), r.from, t.upgraded, t.skipped, view.Counted(t.children, "child call"), t.open) + t.answers.sentences(r.askAgain)
 }
 
 func (r *rewinder) one(ctx context.Context, net *client.Client, id string) error {
@@ -87,13 +95,13 @@ func (r *rewinder) one(ctx context.Context, net *client.Client, id string) error
 	switch {
 	case r.dryRun && r.c.Structured():
 		return r.c.WriteDocument(document.Object{{Name: "id", Value: id}, {Name: "skipped", Value: plan.GetSkipped()}, {Name: "turn", Value: plan.GetTurn()},
-			{Name: "children", Value: plan.GetChildren()}, {Name: "open_children", Value: plan.GetOpenChildren()}})
+			{Name: "children", Value: plan.GetChildren()}, {Name: "open_children", Value: plan.GetOpenChildren()}, {Name: "answers", Value: append([]string{}, plan.GetAnswers()...)}})
 	case r.dryRun:
 		var t rewindTotals
 		t.add(plan)
 		r.c.Notef("%s", r.forecast(t))
 	case plan.GetSkipped() && view.HasEnded(journal.Call):
-		return messages.Errorf(messages.Conflict, "rewind", "call "+id, "the call has already ended").WithHint("to repeat its work in a new call, use flowcli rerun %s --from TURN", id)
+		return messages.Errorf(messages.Conflict, "rewind", "call "+id, "the call has already ended").WithHint("to repeat its work in a new call, use flowcli rerun %s --from TURN%s", id, calls.RepairHint(journal.Call))
 	case r.c.Structured():
 		return r.c.WriteDocument(view.CallDocument(journal.Call))
 	case plan.GetTurn() == 0:
@@ -113,6 +121,12 @@ func (r *rewinder) many(cmd *cobra.Command, net *client.Client, wanted *calls.Qu
 	if info, err := net.Network(ctx); err == nil && info.FeatureLevel < messages.LevelRewind { // one error instead of one for each call
 		return messages.Errorf(messages.Conflict, "rewind", "calls", "upgrade required: the network is at feature level %d, but --from needs level %d", info.FeatureLevel, messages.LevelRewind).
 			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
+	}
+	if slices.Equal(wanted.States, []string{"failed"}) {
+		return (&repairer{rewinder: r, step: r.from}).many(cmd, net, wanted)
+	}
+	if slices.Contains(wanted.States, "failed") {
+		r.c.Notef("failed calls are skipped; to rerun them, repeat the command with only --state failed")
 	}
 	wanted.Unfinished, wanted.Durable = len(wanted.States) == 0, true
 	var planned rewindTotals

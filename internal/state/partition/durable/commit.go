@@ -41,6 +41,9 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 		stall(ctx, k, rec, h, reason)
 		return
 	}
+	if stallOnCrossing(ctx, k, rec, h, c.Changes) {
+		return
+	}
 	calls.SetTags(ctx, rec, c.SetTags)
 	changes := cmp.Or(c.Changes, &messages.Changes{})
 	deadline := wakeTime(ctx, rec, h, changes.Deadline)
@@ -132,6 +135,7 @@ const digestSize = 16
 
 // commit records the planned turn and sends its requests.
 func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Changes) {
+	noteDroppedPatches(ctx, k, rec, h, c)
 	if h.Trial != "" {
 		adoptTrial(ctx, k, h)
 	}
@@ -152,6 +156,10 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	}
 	if ctx.Partition.Level >= messages.LevelPatches {
 		t.Patches = c.Patches
+	}
+	if ctx.Partition.Level >= messages.LevelJournalChecks {
+		t.Accepted = acceptedInputs(h, c.Accepted)
+		recordBranches(ctx, k, h, t, c)
 	}
 	if h.Version >= 2 {
 		calls.Emit(ctx, k, rec, c.Items)

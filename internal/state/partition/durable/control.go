@@ -86,6 +86,7 @@ func (Journals) Stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, re
 // only the upgrade fails.
 func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, reason string) {
 	reason = call.Cut(reason, maxReason)
+	h.Crossed = h.Crossed && rec.Stalled != ""
 	if h.Trial != "" {
 		if h.TriesRewind() {
 			dropIdlePlan(h, ctx.Now)

@@ -103,6 +103,7 @@ func findWait(ctx *apply.Context, seq uint64, event string) (h *journal.Head, wa
 
 // endWait delivers an answer to a wait, and wakes the call. The caller counts the answer's large value.
 func endWait(ctx *apply.Context, h *journal.Head, waits []*messages.Awaited, i int, in *messages.TurnInput) {
+	setQuestion(in, waits[i])
 	h.AddInput(ctx.Tx, in)
 	setWaits(ctx, h, slices.Delete(waits, i, i+1))
 	h.Save(ctx.Tx)
@@ -170,6 +171,7 @@ func await(ctx *apply.Context, rec *call.Record, h *journal.Head, waits []*messa
 			if answered[w.Event] > 0 {
 				answered[w.Event]--
 			} else if in := inbox.Of(rec.Call).Take(ctx.Tx, w.Event); in != nil {
+				setQuestion(in, storedWait(ctx, w))
 				h.AddInput(ctx.Tx, in)
 			} else {
 				open = append(open, storedWait(ctx, w))
@@ -186,6 +188,9 @@ func storedWait(ctx *apply.Context, w *messages.Awaited) *messages.Awaited {
 	}
 	if ctx.Partition.Level >= messages.LevelAnswerTypes && len(w.Schema) <= messages.MaxAnswerSchemas {
 		stored.HasSchema, stored.Schema = w.Schema != "", w.Schema
+	}
+	if ctx.Partition.Level >= messages.LevelJournalChecks && len(w.QuestionHash) <= maxQuestionHash {
+		stored.QuestionHash = w.QuestionHash
 	}
 	return stored
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
 )
 
 // Commands lists the commands for durable calls, and the answers that workflows also accept.
@@ -23,7 +24,8 @@ type Journals struct{}
 // settle writes a call's head and record, and wakes the call if it is suspended and has a turn to
 // run.
 func settle(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head) {
-	if rec.Stalled == "" {
+	// During an upgrade, a held step would only be held again.
+	if rec.Stalled == "" && (!h.Upgrading || ctx.Partition.Level < messages.LevelJournalChecks) {
 		retrySteps(ctx, h)
 	}
 	h.Save(ctx.Tx)

@@ -46,11 +46,14 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 		}
 		h.Save(ctx.Tx)
 		addTurn(ctx.Tx, h, start, inputs, warm)
+		if ctx.Partition.Level >= messages.LevelJournalChecks {
+			addAnswerChecks(ctx.Tx, h, start.Turn)
+		}
 		commit = h.Commit()
 	} else if rec.Kind.IsStep() {
 		parent, h, open := calls.ParentOfStep(ctx.Tx, rec)
-		commit = addStep(ctx.Tx, rec, parent, h, start, warm)
-		if open && isReserved(parent, rec) && commit == p.Config.Commit && isQuiet(ctx, parent, h) {
+		commit = addStep(ctx.Tx, rec, parent, h, start, served, warm)
+		if open && start.Turn != nil && isReserved(parent, rec) && commit == p.Config.Commit && isQuiet(ctx, parent, h) {
 			start.Turn.Step.Offer = calls.TurnOffer(ctx, p, parent, h.Inputs+1)
 		}
 	}
@@ -67,10 +70,13 @@ func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotComm
 	if rec.Kind.Durable() {
 		h := journal.MustLoad(view, rec.Seq)
 		addTurn(view, h, start, h.InputsAfter(view, h.Delivered, h.Next.Through), false)
+		if apply.LoadPartition(view).Level >= messages.LevelJournalChecks {
+			addAnswerChecks(view, h, start.Turn)
+		}
 		useCode(view, start, h.Commit(), slotCommit)
 	} else if rec.Kind.IsStep() {
 		parent, h, _ := calls.ParentOfStep(view, rec)
-		useCode(view, start, addStep(view, rec, parent, h, start, false), slotCommit)
+		useCode(view, start, addStep(view, rec, parent, h, start, slotCommit, false), slotCommit)
 	} else if commit := rec.Step.GetCommit(); commit != "" {
 		useCode(view, start, commit, slotCommit)
 	}

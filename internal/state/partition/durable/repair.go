@@ -63,6 +63,9 @@ func WouldRepair(view kv.View, group messages.GroupID, now int64, m *messages.Re
 	if refusal != nil {
 		return nil, refusal
 	}
+	if r.Plan != nil {
+		r.Plan.Answers = countAnswers(view, r.rec, r.head).events()
+	}
 	return r.reply(), nil
 }
 
@@ -80,11 +83,11 @@ func planRepair(ctx *apply.Context, m *messages.RepairCall) (*repair, *messages.
 	h, begun := journal.Load(ctx.Tx, rec.Seq)
 	r := &repair{RepairedCall: &messages.RepairedCall{Id: id.String(), Socket: rec.Name}, rec: rec, head: h}
 	switch {
-	case m.Step == "" || m.Code == "" || m.Key == "" || max(len(m.Step), len(m.Code), len(m.From), len(m.Key)) > maxText:
+	case m.Step == "" || m.Code == "" && !m.Failed || m.Key == "" || max(len(m.Step), len(m.Code), len(m.From), len(m.Key)) > maxText:
 		return nil, messages.Errorf(messages.Invalid, opRepair, subject, "the step, the code and the key must each have 1 to %d bytes", maxText)
 	case !rec.Kind.Durable():
 		return nil, messages.Errorf(messages.Invalid, opRepair, subject, "only a call of a durable function can be repaired")
-	case !begun || h.Dropping:
+	case !begun || h.Dropping || m.Failed && rec.State != messages.CallState_FAILED:
 		return r, nil
 	case h.Rewind.Key == m.Key && (h.Rewinding() || h.Rewind.Done):
 		r.Outcome, r.Plan, r.repeated = messages.CallRepair_CALL_REPAIR_REWOUND, h.Rewind.Plan(), true
@@ -101,14 +104,14 @@ func planRepair(ctx *apply.Context, m *messages.RepairCall) (*repair, *messages.
 // decide sets the outcome and the cut.
 func (r *repair) decide(ctx *apply.Context, m *messages.RepairCall, subject string) *messages.Error {
 	h, ran := r.head, findRun(ctx, r.head, m)
-	r.unresolved, r.cut = ran.unresolved, cutAt(ctx.Tx, h, ran.turn)
+	r.Codes, r.unresolved, r.cut = ran.codes, ran.unresolved, cutAt(ctx.Tx, h, ran.turn)
 	if m.From != "" {
 		r.cut = findCut(ctx.Tx, h, m.From)
 	}
 	rerun, hasRerun := rerunOf(ctx, r.rec, h)
 	switch {
 	case ran.turn == 0 && ran.unknown == 0:
-		if !h.Over && isCode(h.Pin, m.Code) && !r.isCurrent(ctx, m) {
+		if !h.Over && selects(m, h.Pin) && !r.isCurrent(ctx, m) {
 			r.Outcome = messages.CallRepair_CALL_REPAIR_PINNED
 		}
 	case hasRerun:
@@ -153,9 +156,9 @@ func (r *repair) checkChange(ctx *apply.Context, m *messages.RepairCall, subject
 func (r *repair) isCurrent(ctx *apply.Context, m *messages.RepairCall) bool {
 	own := ctx.MustSocket(r.rec.Socket).Config.Processor
 	if m.Processor != "" && m.Processor != own {
-		return isCode(m.Serving, m.Code)
+		return selects(m, m.Serving)
 	}
-	return isCode(currentCode(ctx, ctx.Processor(own), r.rec).Commit, m.Code)
+	return selects(m, currentCode(ctx, ctx.Processor(own), r.rec).Commit)
 }
 
 // rerunOf returns the call that repeats an ended call, however it was started.
@@ -173,7 +176,7 @@ func (r *repair) rewind(ctx *apply.Context, m *messages.RepairCall) {
 		beginRewind(ctx, r.rec, h, cmp.Or(m.From, m.Step), r.cut, m.By)
 		h.Rewind.Guarded = !m.AllowCompensated
 	}
-	h.Rewind.Key = m.Key
+	h.Rewind.Key, h.Rewind.AskAgain = m.Key, h.Rewind.AskAgain || m.AskAgain
 	settle(ctx, ctx.MustSocket(r.rec.Socket), r.rec, h)
 }
 
@@ -181,7 +184,7 @@ func (r *repair) rewind(ctx *apply.Context, m *messages.RepairCall) {
 // content hash, so that it is a duplicate of the same requests.
 func (r *repair) rerun(ctx *apply.Context, m *messages.RepairCall) *messages.Error {
 	old := r.rec
-	command := &messages.RerunCall{FromTurn: r.cut.Turn,
+	command := &messages.RerunCall{FromTurn: r.cut.Turn, AskAgain: m.AskAgain,
 		Call: &messages.Enqueue{Id: old.ID().Repaired().Bytes(), Owner: old.Owner, Content: old.Content, Tracking: old.Tracking}}
 	_, refusal := again(ctx, old, command, func(rec *call.Record, copied *journal.Head) {
 		rec.Events[0].Note = strings.TrimSpace("repair of call " + old.ID().String() + " " + workflows.By(m.By))
@@ -198,16 +201,20 @@ func (r *repair) rerun(ctx *apply.Context, m *messages.RepairCall) *messages.Err
 // in the original's journal, and the asks, whose senders have received a failure.
 func copyUnread(ctx *apply.Context, old *call.Record, h *journal.Head, rerun *call.Record) {
 	for _, in := range inbox.Of(old.Call).Oldest(ctx.Tx, maxRerunBytes) {
-		if in.Number != 0 && in.Number <= h.Inputs {
-			if recorded, _ := h.Input(ctx.Tx, in.Number); proto.Equal(in, recorded) {
-				continue
-			}
-		}
-		if len(in.Ask) == 0 {
+		if len(in.Ask) == 0 && !isRecorded(ctx.Tx, h, in) {
 			values.AddNames(ctx, messages.References(in.Value))
 			inbox.Of(rerun.Call).Append(ctx.Tx, in)
 		}
 	}
+}
+
+// isRecorded reports whether an answer in a call's inbox is also in its journal.
+func isRecorded(view kv.View, h *journal.Head, in *messages.TurnInput) bool {
+	if in.Number == 0 || in.Number > h.Inputs {
+		return false
+	}
+	recorded, _ := h.Input(view, in.Number)
+	return proto.Equal(in, recorded)
 }
 
 // keptChild returns the first request for a child if it precedes a cut, or nil.

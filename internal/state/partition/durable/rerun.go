@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -87,11 +88,13 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 	rec := calls.Accept(ctx, k, id, e, old.Size)
 	rec.Events[0].Note = "rerun of call " + old.ID().String()
 	calls.KeepTick(ctx, rec, old)
+	var kept answerCounts
 	if begun {
 		rec.HidesTags = old.HidesTags
 		from.keepEvents = from.keepEvents || adopt != nil
+		from.prepareChecks(ctx, m.AskAgain)
 		copied := from.copyTo(ctx, rec)
-		copied.Socket = k.Number
+		copied.Socket, copied.Rewind.AskAgain = k.Number, m.AskAgain
 		if copied.RerunOf = old.ID(); code != nil {
 			copied.Pin = pin(ctx, p, code)
 		}
@@ -99,11 +102,14 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 			adopt(rec, copied)
 		}
 		copied.Save(ctx.Tx)
+		kept = countAnswers(ctx.Tx, rec, copied)
 		h.Again = id
 		h.Save(ctx.Tx)
 	}
 	calls.Wait(ctx, k, rec)
-	return apply.Enqueued(id, rec.State, false), nil
+	reply := apply.Enqueued(id, rec.State, false)
+	reply.GetEnqueued().KeptAnswers, reply.GetEnqueued().DroppedAnswers = kept.events(), countAnswers(ctx.Tx, old, from.Head).exceeding(kept)
+	return reply, nil
 }
 
 func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages.RerunCall, subject string) *messages.Error {
@@ -271,6 +277,20 @@ func (s *source) repeated() map[uint32]bool {
 		}
 	}
 	return repeated
+}
+
+// prepareChecks adds what the rerun's first turn is compared with: the original's code and old branches,
+// and with askAgain its questions.
+func (s *source) prepareChecks(ctx *apply.Context, askAgain bool) {
+	if s.cut > 1 && ctx.Partition.Level >= messages.LevelJournalChecks {
+		last := s.turns[s.cut-2]
+		last.Commit, last.OldBranches = cmp.Or(last.Commit, s.Pin), s.turns[s.Turns-1].OldBranches
+	}
+	for _, t := range s.turns[s.cut-1:] {
+		for _, in := range t.Inputs {
+			in.AskAgain = in.AskAgain || askAgain && in.Kind == messages.InputKind_INPUT_EVENT
+		}
+	}
 }
 
 // copyTo writes the entries of a new call's journal, and returns its head.

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -58,11 +59,15 @@ func Rewind(ctx *apply.Context, m *messages.RewindCall) (*messages.Reply, *messa
 	case !h.Upgrading && cancelledAfter(ctx.Tx, h, cut):
 		return nil, messages.Errorf(messages.Conflict, opRewind, subject, reasonCancelling)
 	case m.DryRun:
-		return ctx.Unchanged(planReply(cut, false)), nil
+		reply := planReply(cut, false)
+		if cut.Turn != 0 {
+			reply.GetCall().Rewind.Answers = countAnswers(ctx.Tx, rec, h).events()
+		}
+		return ctx.Unchanged(reply), nil
 	case !h.Upgrading: // otherwise the request joins the pending rewind
 		beginRewind(ctx, rec, h, m.From, cut, m.By)
 	}
-	h.Rewind.Key = m.Key
+	h.Rewind.Key, h.Rewind.AskAgain = m.Key, h.Rewind.AskAgain || m.AskAgain
 	settle(ctx, k, rec, h)
 	return planReply(cut, false), nil
 }
@@ -124,6 +129,10 @@ func cancelledAfter(view kv.View, h *journal.Head, cut journal.Cut) bool {
 func trialTurn(view kv.View, h *journal.Head) *messages.Turn {
 	t, _ := h.Turn(view, h.Rewind.Turn)
 	t.Requests, t.Deadline, t.More, t.Line, t.Attempt, t.Patches, t.Discarded = nil, 0, false, "", 0, nil, nil
+	t.Accepted, t.OldBranches, t.NewBranches, t.Commit = nil, nil, nil, ""
+	for _, in := range t.Inputs {
+		in.AskAgain = in.AskAgain || h.Rewind.AskAgain && in.Kind == messages.InputKind_INPUT_EVENT
+	}
 	return t
 }
 
@@ -142,7 +151,7 @@ func trialFailure(view kv.View, h *journal.Head, c *messages.Complete) string {
 
 // endTrial fails a rewind, or starts to cancel the children from its cut on.
 func endTrial(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Complete) {
-	if reason := trialFailure(ctx.Tx, h, c); reason != "" {
+	if reason := cmp.Or(trialFailure(ctx.Tx, h, c), crossing(ctx, k, h, h.Rewind.Turn-1, c.Changes)); reason != "" {
 		call.AppendLog(ctx.Tx, rec, c.Log)
 		stall(ctx, k, rec, h, reason)
 		return

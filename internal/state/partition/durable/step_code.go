@@ -27,11 +27,21 @@ func isCode(commit, code string) bool {
 	return len(code) >= minHashPrefix && strings.HasPrefix(commit, code)
 }
 
+// codesOf returns those codes of a repair that select one of the commits.
+func codesOf(m *messages.RepairCall, commits ...string) []string {
+	return slices.DeleteFunc(append([]string{m.Code}, m.MoreCodes...), func(code string) bool {
+		return !slices.ContainsFunc(commits, func(commit string) bool { return isCode(commit, code) })
+	})
+}
+
+func selects(m *messages.RepairCall, commit string) bool { return len(codesOf(m, commit)) > 0 }
+
 // stepRun says where in a journal a step ran on some code.
 type stepRun struct {
 	turn       uint32   // of the first request that did, or 0
 	unknown    uint32   // of the first request before it whose code is unknown, or 0
 	unresolved [][]byte // the children of such requests that are in other partitions
+	codes      []string // as in RepairedCall
 }
 
 func findRun(ctx *apply.Context, h *journal.Head, m *messages.RepairCall) (run stepRun) {
@@ -40,16 +50,16 @@ func findRun(ctx *apply.Context, h *journal.Head, m *messages.RepairCall) (run s
 		in, _ := h.Input(ctx.Tx, n)
 		in.Value, outcomes[in.Request] = nil, in
 	}
+	commits := []string{h.Pin}
 	for n := uint32(1); n <= h.Turns; n++ {
 		for _, r := range h.Decisions(ctx.Tx, n).Requests {
 			if !isRequestOf(r, m.Step) || len(r.Call) == 0 {
 				continue
 			}
 			switch commit, known := commitOf(ctx, r, outcomes[r.Number], m.Children); {
-			case isCode(commit, m.Code) || plant.On(plant.RepairIgnoresCode):
-				run.turn = n
-				return run
-			case !known:
+			case m.Failed || selects(m, commit) || plant.On(plant.RepairIgnoresCode):
+				run.turn, commits = cmp.Or(run.turn, n), append(commits, commit)
+			case !known && run.turn == 0:
 				run.unknown = cmp.Or(run.unknown, n)
 				if messages.CallIDFrom(r.Call).Partition() != ctx.Group && len(run.unresolved) < maxUnresolved {
 					run.unresolved = append(run.unresolved, r.Call)
@@ -57,6 +67,7 @@ func findRun(ctx *apply.Context, h *journal.Head, m *messages.RepairCall) (run s
 			}
 		}
 	}
+	run.codes = codesOf(m, commits...)
 	return run
 }
 

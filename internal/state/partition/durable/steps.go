@@ -79,10 +79,14 @@ func stepLimit(ctx *apply.Context, r *messages.Request) string {
 
 // addStep adds to a step's start what a worker needs to rebuild the closure, and returns the commit to
 // run. That is the parent's, which an upgrade can change. parent is nil if its round is over. The start
-// then gets no turn, and the slot reports a stall.
-func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *messages.Start, warm bool) (commit string) {
+// then gets no turn, and the slot reports a stall. The same happens if the parent must move to the served
+// code first.
+func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *messages.Start, served string, warm bool) (commit string) {
 	if parent == nil {
 		return rec.Step.Commit
+	}
+	if stepMayCross(view, start.Processor, h, served) {
+		return h.Pin
 	}
 	closure := rec.Step.Closure
 	t := &messages.TurnStart{Turn: &messages.Turn{Number: closure.Turn + 1}, Seed: h.Seed[:], Round: h.Number, Tag: closure.Tag, Runtime: h.Runtime, Version: h.Version,

@@ -51,6 +51,7 @@ func main() {
 		}, flow.ContextDeadline()),
 		flow.HandleDurable("interpret", interpret),
 		flow.HandleDurable("waits", waits),
+		flow.HandleDurable("approves", approves),
 		flow.HandleTask("evictions", evictions),
 		flow.HandleTask("act", act),
 	)

@@ -14,6 +14,7 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Callable
 
 from .._values._tags import STORED
+from ._answers import CHANGED_QUESTION, Answers
 from ._branches import Branches
 from ._call_tags import CallTags
 from ._closures import Closure
@@ -54,7 +55,8 @@ class Operations(Transaction):
         self.program, self.seed, self.version = program, seed, version
         self.loop = TurnLoop(int(seed[:12], 16), program.file, version)
         self.commits_answers = version >= 2
-        self.replies = Replies(program.encode, program.describe)
+        self.answers = Answers()
+        self.replies = Replies(program.encode, program.describe, self.answers)
         self.branches = Branches()
         self.tags = CallTags(program.tags)
         self.replaying = False  # the running turn is a recorded one
@@ -168,15 +170,20 @@ class Operations(Transaction):
 
     def event(self, name: str, timeout: float | None, line: str, **details: Any) -> Generator[Any, None, Json | None]:
         """Waits for an answer, and returns its input, or None after the timeout. With `replies`, the caller replies."""
+        if "question" in details:
+            details["question_hash"] = sha256(_canonical(details["question"]).encode(errors="surrogatepass")).hexdigest()[:16]
         received = yield from self._receive(name, timeout, line, details)
+        if received is not None:
+            self.answers.accept(received, details)
         if received is not None and "replies" not in details:
             self.replies.acknowledge(received)
         return received
 
     def _receive(self, name: str, timeout: float | None, line: str, details: Json) -> Generator[Any, None, Json | None]:
         future = self._future()
-        if self._unread.get(name):
-            return self._unread[name].popleft()
+        while self._unread.get(name):
+            if not self._discard_stale(received := self._unread[name].popleft(), details):
+                return received
         wait = self._waits[future] = {"event": name, "since": self.loop.now, "line": line, **details}
         self._new_waits.add(future)
         try:
@@ -184,6 +191,11 @@ class Operations(Transaction):
         finally:
             del self._waits[future]
             self._new_waits.discard(future)
+
+    def _discard_stale(self, received: Json, wait: Json) -> bool:
+        if stale := self.answers.is_stale(received, wait):
+            self.replies.reject(received, CHANGED_QUESTION)
+        return stale
 
     def _wait(self, future: asyncio.Future[Any], seconds: float | None, line: str, wait: dict[str, Any]) -> Generator[Any, None, Json | None]:
         if seconds is not None and seconds <= 0 and "event" in wait and self.version >= 2:

@@ -74,10 +74,12 @@ class Execution(Operations):
     def run(self, turn: Json) -> Ending:
         """Runs a new turn."""
         self.replaying = False
+        if "ask_again" in turn or "lists_awaited" in turn:
+            self.answers.check_replay(turn, self._unanswered().values())
         self._advance(turn)
         if self._error is not None and snooze_in(self._error) is not None:
             raise Stall("forbidden_io", f"turn {self.number}: Snooze cannot be used in a durable function; use sleep, or snooze in a step")
-        members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members(), *self.branches.members()]
+        members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members(), *self.branches.members(), *self.answers.members()]
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
             self._items.clear()
@@ -142,6 +144,7 @@ class Execution(Operations):
         self.replies.clear()
         self.tags.changes.clear()
         self.branches.begin(turn, self.replaying)
+        self.answers.begin(turn, self.replaying)
         self._new_waits.clear()
         self._items, self._item_bytes = [], 0
         self._postponed = False
@@ -160,6 +163,7 @@ class Execution(Operations):
                     self._settle()
         except Stall as stall:
             raise Stall(stall.type, f"turn {self.number}, {stall}") from None
+        self.answers.check_turn(self.number)
 
     def _next(self, turn: Json) -> bool:
         """Fires the next timer or delivers the next input. Returns False if the turn has ended."""
@@ -271,6 +275,8 @@ class Execution(Operations):
             waiter = next((future for future, wait in self._waits.items() if wait["event"] == received["event"]), None)
             if waiter is None:
                 self._unread.setdefault(received["event"], deque()).append(received)
+            elif self._discard_stale(received, self._waits[waiter]):
+                self._new_waits.add(waiter)  # it needs another answer
             else:
                 waiter.set_result(received)
         elif self._returned:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import re
 from typing import TYPE_CHECKING, Any, Callable
 
 from .._values._rejection import written
@@ -12,6 +13,7 @@ from ._transaction import Rejected, dumps
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from ._answers import Answers
     from ._transaction import Encode
 
     Json = Mapping[str, Any]
@@ -24,8 +26,8 @@ _UNANSWERED = {"type": "unanswered", "message": "the function stopped its handle
 class Replies:
     """The replies of the current turn. A journal does not record them, so a replay only discards them."""
 
-    def __init__(self, encode: Encode, describe: Describe) -> None:
-        self._encode, self._describe = encode, describe
+    def __init__(self, encode: Encode, describe: Describe, answers: Answers) -> None:
+        self._encode, self._describe, self._answers = encode, describe, answers
         self._made: list[tuple[str, str | BaseException]] = []  # each ask with the JSON of its value, or with its error
         self._discarded: list[Json] = []  # the answers that did not fit
 
@@ -40,8 +42,9 @@ class Replies:
 
     def reject(self, received: Json, reason: str) -> None:
         """Reports an answer whose value does not fit. An ask fails instead of being acknowledged."""
-        brief = reason.removeprefix(f"event {received.get('event')}: ").removeprefix("answer: ")
-        self._discarded.append({"input": received.get("number", 0), "reason": brief[:_MAX_REASON]})
+        brief = re.sub(f"^(event {re.escape(received['event'])}: )?(answer: )?", "", reason)[:_MAX_REASON]
+        self._answers.reject(received, brief)
+        self._discarded.append({"input": received.get("number", 0), "reason": brief})
         if "ask" in received:
             self._made = [*(each for each in self._made if each[0] != received["ask"]), (received["ask"], Rejected(reason, "bad_value"))]
 

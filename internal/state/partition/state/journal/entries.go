@@ -60,11 +60,16 @@ func (h *Head) AddInput(tx kv.Tx, in *messages.TurnInput) {
 // PendingEvents yields the number and the event of each answer that no turn has received. It does
 // not read the pending results, whose total size has no limit.
 func (h *Head) PendingEvents(view kv.View) iter.Seq2[uint32, string] {
+	return h.EventsAfter(view, h.Delivered)
+}
+
+// EventsAfter is like PendingEvents for the answers after any input.
+func (h *Head) EventsAfter(view kv.View, input uint32) iter.Seq2[uint32, string] {
 	return func(yield func(uint32, string) bool) {
-		if h.Pending() == 0 {
+		if input == h.Inputs {
 			return
 		}
-		for k, value := range view.Scan(h.key(eventEntry, h.Delivered+1), h.key(eventEntry+1, 0)) {
+		for k, value := range view.Scan(h.key(eventEntry, input+1), h.key(eventEntry+1, 0)) {
 			if !yield(binary.BigEndian.Uint32(k[kindAt+1:]), string(value)) {
 				return
 			}

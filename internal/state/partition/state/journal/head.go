@@ -53,6 +53,7 @@ type Head struct {
 	Dropping bool // retention has deleted part of the journal
 
 	StalledSteps bool // open steps may be held because their closures could not be rebuilt
+	Crossed      bool // the call has stalled because older code takes another branch of a patch
 
 	RerunOf, Again messages.CallID
 
@@ -135,6 +136,12 @@ const hasRewind = 1 << 10
 // hasGuard is the stored flag for Rewind.Guarded.
 const hasGuard = 1 << 11
 
+// hasCrossed is the stored flag for Head.Crossed.
+const hasCrossed = 1 << 12
+
+// hasAskAgain is the stored flag for Rewind.AskAgain.
+const hasAskAgain = 1 << 13
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -166,6 +173,12 @@ func (h *Head) Save(tx kv.Tx) {
 	}
 	if h.Rewind.Guarded {
 		flags |= hasGuard
+	}
+	if h.Crossed {
+		flags |= hasCrossed
+	}
+	if h.Rewind.AskAgain {
+		flags |= hasAskAgain
 	}
 	b := binary.AppendUvarint(make([]byte, 0, 128), flags)
 	for _, n := range h.counters() {
@@ -218,6 +231,7 @@ func readHead(seq uint64, value []byte) *Head {
 		*on = flags&(1<<i) != 0
 	}
 	h.StalledSteps, h.Next.Claimed = flags&hasStalledSteps != 0, flags&hasClaim != 0
+	h.Crossed = flags&hasCrossed != 0
 	for _, n := range h.counters() {
 		*n = uint32(r.Uint())
 	}
@@ -231,7 +245,7 @@ func readHead(seq uint64, value []byte) *Head {
 	}
 	if flags&hasRewind != 0 {
 		h.Rewind = readRewind(&r)
-		h.Rewind.Guarded = flags&hasGuard != 0
+		h.Rewind.Guarded, h.Rewind.AskAgain = flags&hasGuard != 0, flags&hasAskAgain != 0
 	}
 	if r.More() {
 		h.RerunOf, h.Again = messages.CallIDFrom(r.Bytes(16)), messages.CallIDFrom(r.Bytes(16))

@@ -39,7 +39,7 @@ func (h *Head) setQuestions(tx kv.Tx, waits []*messages.Awaited) (bare []*messag
 		waits = slices.Clone(waits)
 		for i, w := range waits {
 			waits[i] = proto.CloneOf(w)
-			waits[i].Question, waits[i].Schema = nil, ""
+			waits[i].Question, waits[i].Schema, waits[i].QuestionHash = nil, "", ""
 		}
 	} else if previous != nil {
 		tx.Delete(key(questions, h.Seq))

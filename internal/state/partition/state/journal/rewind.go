@@ -18,6 +18,7 @@ type Rewind struct {
 	Stopping uint32 // cancelled children that have not ended; 0 until the replay has succeeded
 	Done     bool
 	Guarded  bool // a repair requested it, and it fails if the call compensates meanwhile
+	AskAgain bool // a changed question needs a new answer; a rerun sets it too
 }
 
 // Cut describes the part of a journal that a rewind removes. It is zero if there is none.
@@ -95,6 +96,7 @@ func (h *Head) Truncate(tx kv.Tx, c Cut) (dropped []messages.Reference) {
 		tx.Delete(h.key(inputEntry, n))
 		if in.Kind == messages.InputKind_INPUT_EVENT {
 			tx.Delete(h.key(eventEntry, n))
+			in.AskAgain = in.AskAgain || h.Rewind.AskAgain
 		}
 		child, failed := h.TakeFailed(tx, in.Request)
 		if in.Request >= c.Request {

@@ -192,6 +192,9 @@ func (p *Processor) Delete(tx kv.Tx) {
 	tx.Delete(append([]byte(configs), p.ID...))
 	tx.Delete(append([]byte(states), p.ID...))
 	tx.Delete(append([]byte(former), p.ID...))
+	if _, ok := tx.Get(sourcesKey(p.ID)); ok { // older replicas do not write this deletion
+		tx.Delete(sourcesKey(p.ID))
+	}
 	DropCounts(tx, p.ID)
 	for _, until := range archivedEnds(tx, p.ID) {
 		tx.Delete(archiveKey(p.ID, until))
