@@ -127,15 +127,17 @@ export async function mutate(values) {
 
 // Reads
 
+const totalOf = (/** @type {string} */ id) => network.module("nodejs").Counter.get(id).read.read();
+
 /** @task @param {string} id */
 export function read_counter(id) {
-  return network.module("nodejs").Counter.get(id).read.read();
+  return totalOf(id);
 }
 
 /** @durable @param {string} id */
 export async function read_in_step(id) {
-  const error = await read_counter(id).catch((thrown) => thrown);
-  return error instanceof Refused ? step("read", () => read_counter(id)) : "not refused";
+  const error = await totalOf(id).catch((thrown) => thrown);
+  return error instanceof Refused ? step("read", () => totalOf(id)) : "not refused";
 }
 
 // State
@@ -196,7 +198,7 @@ export class Counter {
   /** @param {string} other */
   add_and_read(other) {
     this.total++;
-    return read_counter(other);
+    return totalOf(other);
   }
 
   /** @param {number} amount */
