@@ -35,6 +35,7 @@ func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messag
 			Pure              bool
 			Mistyped          string // describes a parameter whose declared type JSON cannot represent
 			StateSchema       string `json:"state_schema"`
+			TypedStateSchema  string `json:"typed_state_schema"` // with the annotations, which edition 1 ignores
 			Webhook           *messages.Webhook
 			Settings          []struct {
 				Name, Value string
@@ -60,6 +61,9 @@ func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messag
 		}
 		if m.Pure != nil {
 			m.Pure[f.Name] = f.Pure
+		}
+		if f.TypedStateSchema != "" && m.Table.GetEdition() >= 2 {
+			f.StateSchema = f.TypedStateSchema
 		}
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook, StateSchema: annotation.FitState(f.StateSchema, messages.MaxManifest)}
 		for _, s := range f.Settings {

@@ -413,6 +413,40 @@ function checkActor(actor, members) {
       throw mistake(member, `${actor}.${member.key.name} is static, so it is shared between actors and is not stored; remove static, or start its name with _`);
 }
 
+/** Returns the type and the default of a field whose value is JSON or a string. @param {Node} node */
+function literalSchema(node) {
+  try {
+    const value = typeof node.value === 'string' ? node.value : JSON.parse(text.slice(node.start, node.end));
+    return value === null ? { default: null } : { type: Array.isArray(value) ? 'array' : typeof value, 'x-inferred': true, default: value };
+  } catch {
+    return {};
+  }
+}
+
+/** Returns the schema of an actor's state, as in docs/internals/worker-protocol.md. @param {Node[]} members @param {boolean} isOpen */
+function stateSchema(members, isOpen) {
+  const [properties, maps] = [Object.create(null), Object.create(null)];
+  const add = (/** @type {Node} */ key, /** @type {Node} */ value, /** @type {object} */ otherwise) => {
+    const name = nameOf(key);
+    if (!isPublic(name) || name in maps || isFunction(value) || members.some((each) => each.kind && nameOf(each.key) === name)) return;
+    if (value?.type === 'NewExpression' && text.slice(value.callee.start, value.callee.end).endsWith('StoredMap')) {
+      maps[name] = { key: {}, value: {} };
+      delete properties[name];
+    } else {
+      properties[name] = value ? { ...literalSchema(untyped(value)), 'x-constructor': true } : (properties[name] ?? otherwise);
+    }
+  };
+  const own = members.filter((member) => member.key && !member.static && !member.computed);
+  for (const member of own) if (member.type === 'PropertyDefinition') add(member.key, member.value, {});
+  for (const member of own)
+    for (const node of walk(member)) {
+      const target = node.type === 'AssignmentExpression' ? node.left : undefined;
+      if (target?.object?.type === 'ThisExpression' && !target.computed) add(target.property, member.kind === 'constructor' ? node.right : undefined, { 'x-assigned': true });
+      if (member.kind === 'constructor' && ['CallExpression', 'TSParameterProperty'].includes(node.type)) isOpen = true;
+    }
+  return JSON.stringify({ type: 'object', properties, 'x-maps': maps, 'x-open': isOpen });
+}
+
 /**
  * Yields the public methods of an actor's class.
  * @param {string} actor @param {{at: Node, value: Node}} definition @param {Definitions} defined @param {Node[]} comments @param {Set<string>} tasks
@@ -425,6 +459,7 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
   const members = [...membersOf(value, defined)];
   checkActor(actor, members);
   noteUnserved(actor, value, defined);
+  let state = stateSchema(members, Boolean(value.superClass));
   for (const member of members) {
     const hidden = member.static || member.computed || member.key?.type !== 'Identifier' || ['private', 'protected'].includes(member.accessibility);
     if (hidden || !isPublic(member.key.name) || !isFunction(member.value)) continue;
@@ -440,7 +475,8 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
     if (own.some((p) => p.name === 'actor_id')) throw mistake(member, `${name} cannot have a parameter named actor_id; use thisCall().actorId`);
     const id = { name: 'actor_id', kind: POSITIONAL_OR_KEYWORD, has_default: false, default_text: '', type: 'string | bigint' };
     const kind = has('durable') ? 'durable_method' : has('readonly') ? 'readonly_method' : 'method';
-    yield { name, kind, doc, source: text.slice(member.start, member.end), settings: [...shared, ...settings], parameters: [id, ...own], mistyped: mistypedParameter(name, f, doc) };
+    yield { name, kind, doc, source: text.slice(member.start, member.end), settings: [...shared, ...settings], parameters: [id, ...own], mistyped: mistypedParameter(name, f, doc), state_schema: state };
+    state = '';
   }
 }
 

@@ -192,6 +192,11 @@ class AnyLanguage:
         self.assertEqual({name: (each["default"], each.get("x-name")) for name, each in schema["properties"].items()}, {"user": ("", "owner"), "cents": (0, None)})
         self.assertEqual((list(schema["x-maps"]), schema["x-convert"]), (["memos"], [{"to": "cents", "from": "dollars"}]))
 
+    def test_check_loads_stored_states(self):
+        having(bank.Chained, dollars=-1)
+        self.commit({path.name: path.read_text() for path in (self.directory / "code").iterdir() if path.is_file()})
+        self.assertRegex(self.flowcli("check", "bank"), "Chained.*overdrawn")
+
     def test_old_arguments_wait_for_code_that_accepts_them(self):
         def deploy(kind):
             self.commit({"till" + self.suffix: self.till.replace("KIND", kind), self.project[0]: self.project[1].replace("module", "app").replace("bank", "till")})

@@ -48,9 +48,9 @@ def module_manifest(code: Module) -> bytes:
         name = f["name"]
         if any(s.get("unread") for s in functions[name]) if name in functions else "." in name:  # a computed setting, or an inherited method
             functions[name] = f["settings"]
-    states = {f["name"]: f.get("state_schema") for f in imported["functions"]}
+    methods = {f["name"]: {"kind": f["kind"], "state_schema": f.get("state_schema")} for f in imported["functions"] if "kind" in f}
     return json.dumps({
-        "functions": [{"name": name, "settings": settings, "state_schema": states.get(name)} for name, settings in functions.items()],
+        "functions": [{"name": name, "settings": settings, **methods.get(name, {})} for name, settings in functions.items()],
         "sockets": [{"name": "%s.%s" % (code.name, name), "socket": {"function": name}} for name in functions],
         "warnings": imported["warnings"],
     }).encode()

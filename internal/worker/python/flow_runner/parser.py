@@ -26,6 +26,7 @@ HOOKS = ("on_start", "around_call")
 INDEXES = ("index", "unique")
 PLAIN_BASES = ("object", "ABC", "Generic", "Protocol", "BaseModel")  # they have no methods that get sockets
 JSON_TYPES = {"bool": "boolean", "int": "integer", "float": "number", "str": "string", "list": "array", "dict": "object"}
+FORMATS = {"Decimal": "decimal", "datetime": "date-time", "date": "date", "time": "time", "UUID": "uuid"}
 BLOB_TYPES = ("Blob", "File", "Directory")
 
 # The arguments of @webhook that are not settings of the socket, each with its field, its type and an example.
@@ -339,7 +340,8 @@ class Declarations:
             method = entry["name"].rpartition(".")[2]
             entry.update(name="%s.%s" % (name, names.get(method, method)), settings=[with_stored_names(each, names) for each in entry["settings"] + defaults])
         if entries:
-            entries[0]["state_schema"] = state_schema(members, names, sources, bool(placeholder))
+            entries[0]["state_schema"] = state_schema(members, names, sources, bool(placeholder), None)
+            entries[0]["typed_state_schema"] = state_schema(members, names, sources, bool(placeholder), self.defined)  # from edition 2 on
         return entries + placeholder
 
     def renames(self, node: ast.ClassDef, setting: str, seen: tuple = ()) -> dict:
@@ -455,8 +457,12 @@ def with_stored_names(setting: dict, names: dict) -> dict:
     return dict(setting, value=",".join(names.get(name, name) for name in setting["value"].split(","))) if setting["name"] in INDEXES else setting
 
 
-def state_schema(members: list, names: dict, sources: dict, is_open: bool) -> str:
-    """Returns the part of a state's schema that needs no import. state_schemas.py has the whole."""
+def state_schema(members: list, names: dict, sources: dict, is_open: bool, defined) -> str:
+    """Returns the part of a state's schema that needs no import. state_schemas.py has the whole.
+
+    defined has the module's classes, or is None to ignore annotations.
+    """
+    types: dict = {}
     fields: dict = {}
     maps: dict = {}
     for member in members:
@@ -464,19 +470,69 @@ def state_schema(members: list, names: dict, sources: dict, is_open: bool) -> st
         for name, value in assignments([member]).items():
             if "StoredMap" in hint:
                 maps[name] = {"key": {}, "value": {}}
-            elif hint or not name.isupper():
-                fields[name] = literal_schema(value)
-    for method in [member for member in members if isinstance(member, FUNCTION) and member.args.args]:
+            elif hint or not name.isupper() and name != "model_config" and literal_schema(value):
+                fields[name] = {"x-constructor": True} if dotted(getattr(value, "func", None)).lower().endswith("field") else literal_schema(value)
+                if hint and defined is not None:
+                    is_optional = fields[name] == {"default": None}
+                    types[name] = union_schema([member.annotation] + [value] * is_optional, defined)
+    methods = [member for member in members if isinstance(member, FUNCTION) and member.args.args]
+    constructors = [method for method in methods if method.name in ("__init__", "__post_init__", "model_post_init")]
+    for caller in constructors:  # the list grows during the loop
+        called = {each.attr for each in ast.walk(caller) if isinstance(each, ast.Attribute)}
+        constructors += [method for method in methods if method.name in called and method not in constructors]
+    others = {*maps, *(method.name for method in methods)}
+    for method in methods:
         values = assignments(method.body)
         for target in ast.walk(method):
-            if isinstance(target, ast.Attribute) and isinstance(target.ctx, ast.Store) and dotted(target.value) == method.args.args[0].arg and target.attr not in maps:
+            if isinstance(target, ast.Attribute) and isinstance(target.ctx, ast.Store) and dotted(target.value) == method.args.args[0].arg and target.attr not in others:
                 fields.setdefault(target.attr, {"x-assigned": True})
-                if method.name == "__init__":
+                if method in constructors:
                     fields[target.attr] = {**literal_schema(values.get(dotted(target))), "x-constructor": True}
+    for name in filter(types.get, types):
+        fields[name] = {**types[name], **{keyword: value for keyword, value in fields[name].items() if keyword not in ("type", "x-inferred")}}
     schema = {"type": "object", "x-names": names, "x-convert": [{"to": names.get(new, new), "from": old} for new, old in sources.items()], "x-open": is_open}
     for keyword, found in (("properties", fields), ("x-maps", maps)):
         schema[keyword] = {names.get(name, name): {**each, "x-name": name} if name in names else each for name, each in found.items() if name[:1] not in "_"}
     return json.dumps({keyword: value for keyword, value in schema.items() if value}, separators=(",", ":"))
+
+
+def type_schema(node, defined: dict) -> dict:
+    """Returns the schema of an annotation, or the empty one if that needs an import."""
+    if isinstance(node, ast.Constant):
+        return {"type": "null"} if node.value is None else {}
+    if isinstance(node, ast.BinOp):
+        return union_schema([node.left, node.right], defined)
+    parts = []
+    if isinstance(node, ast.Subscript):
+        inner = node.slice if sys.version_info >= (3, 9) else getattr(node.slice, "value", None)
+        node, parts = node.value, getattr(inner, "elts", [inner])
+    if dotted(node) in defined:
+        return record_schema(defined[dotted(node)], defined)
+    name = dotted(node).rpartition(".")[2]
+    if name in ("Optional", "Union"):
+        return union_schema(parts + [ast.Constant(None)] * (name == "Optional"), defined)
+    if name == "Literal" and all(map(literal_schema, parts)):
+        return {"enum": [ast.literal_eval(part) for part in parts]}
+    if name in ("list", "List", "set", "Set", "dict", "Dict"):
+        item = type_schema(parts[-1], defined) if parts else {}
+        return {"type": "object", "additionalProperties": item} if name.lower() == "dict" else {"type": "array", "items": item}
+    return {"type": "string", "format": FORMATS[name]} if name in FORMATS else {"type": JSON_TYPES[name]} if name in JSON_TYPES else {}
+
+
+def union_schema(nodes: list, defined: dict) -> dict:
+    schemas = [each for schema in (type_schema(node, defined) for node in nodes) for each in schema.get("anyOf", [schema])]
+    members = [each for at, each in enumerate(schemas) if each not in schemas[:at]]
+    return {} if not members or not all(members) else {"anyOf": members} if members[1:] else members[0]
+
+
+def record_schema(node, defined: dict) -> dict:
+    """Returns the schema of a data class without bases, and the empty one for any other definition."""
+    if not isinstance(node, ast.ClassDef) or node.bases or not any(dotted(getattr(used, "func", used)).endswith("dataclass") for used in node.decorator_list):
+        return {}
+    outer = dict.fromkeys(defined)  # one level of classes limits the schema's size
+    fields = [each for each in node.body if isinstance(each, ast.AnnAssign) and not re.search("ClassVar|InitVar|KW_ONLY", ast.dump(each.annotation))]
+    properties = {dotted(each.target): union_schema([each.annotation] + [each.value] * (literal_schema(each.value) == {"default": None}), outer) for each in fields}
+    return {"type": "object", "properties": properties, "required": [dotted(each.target) for each in fields if each.value is None]}
 
 
 def literal_schema(node) -> dict:
