@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,14 +26,15 @@ import (
 func NewImport(c *cli.CLI) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import DIRECTORY|FILE",
-		Short: "Load actors from an export or a JSON Lines file",
+		Short: "Load actors from an export, CSV or JSON Lines",
 		Long: `Load actors from the directory that "flowcli export" wrote, or from a file with lines like
 {"class":"shop.Cart","actor_id":"42","state":{"n":1}}
+With --class, the file is CSV, and its cells are converted to the types of that class's fields.
 
 The command checks all input first, and runs no methods. It creates missing actors, skips
 identical ones, and keeps all others. It lists the kept actors, and then exits with 4.
 If it is interrupted, run it again.`,
-		Example: "flowcli import rows.jsonl\nflowcli import then --replace-until '2027-01-05 09:40' --dry-run",
+		Example: "flowcli import rows.jsonl\nflowcli import accounts.csv --class shop.Account --id id --dates mdy\nflowcli import then --replace-until '2027-01-05 09:40' --dry-run",
 		Args:    command.AtMostOne,
 	}
 	var until instant
@@ -40,9 +42,15 @@ If it is interrupted, run it again.`,
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show what would be imported")
 	yes := cmd.Flags().Bool("yes", false, "import even if data was erased after the export")
 	flagvalue.Once(cmd, "replace-until")
+	var csv csvFlags
+	csv.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a directory or file is required").WithHint("flowcli import rows.jsonl")
+		}
+		table, err := csv.options(cmd)
+		if err != nil {
+			return err
 		}
 		in, err := importer.Open(args[0])
 		if err != nil {
@@ -55,8 +63,10 @@ If it is interrupted, run it again.`,
 		}
 		r := &importReport{c: c, dryRun: *dryRun, kept: []document.Object{}, refused: []document.Object{}}
 		counts, err := in.Run(cmd.Context(), network{net, c}, importer.Options{ReplaceUntil: until.Micros, DryRun: *dryRun, Kept: r.keep,
+			CSV: table, Missing: r.addMissing, Warn: func(text string) { c.Notef("warning: %s", text) },
 			Confirm: func(erased time.Time) error {
 				c.Notef("warning: data was erased at %s, after the time of this export, and importing may bring it back", erased.UTC().Format(time.RFC3339))
+				r.printMissing()
 				return c.Confirm(cmd, *yes || *dryRun, "Erased actors in the export will be created again.")
 			}})
 		if counts.Overdue > 0 {
@@ -103,6 +113,34 @@ type importReport struct {
 	kept, refused []document.Object // only for structured output
 
 	different bool // an actor was kept because it exists with other data
+
+	missing      []string // the first actors that may have been erased
+	missingCount int
+}
+
+const maxMissing = 100
+
+func (r *importReport) addMissing(class, id string) {
+	if r.missingCount++; len(r.missing) < maxMissing {
+		r.missing = append(r.missing, actorName(class, id))
+	}
+}
+
+func (r *importReport) printMissing() {
+	names := strings.Join(r.missing, ", ")
+	if r.missingCount > maxMissing {
+		names += fmt.Sprintf(" and %d more", r.missingCount-maxMissing)
+	}
+	if names != "" {
+		r.c.Notef("warning: the import creates these actors, which may have been erased: %s", names)
+	}
+}
+
+func actorName(class, id string) string {
+	if quoted := strconv.Quote(id); quoted != `"`+id+`"` {
+		id = quoted
+	}
+	return class + "/" + id
 }
 
 func (r *importReport) keep(class, id string, result *messages.ImportResult) {
@@ -121,10 +159,7 @@ func (r *importReport) keep(class, id string, result *messages.ImportResult) {
 		*list = append(*list, document.Object{{Name: "class", Value: class}, {Name: "actor_id", Value: id}, {Name: "reason", Value: reason}, {Name: "attribute", Value: document.OrNull(result.Attribute)}})
 		return
 	}
-	if quoted := strconv.Quote(id); quoted != `"`+id+`"` {
-		id = quoted
-	}
-	fmt.Fprintf(r.c.Out, "%s %s/%s: %s\n", verb, class, id, text)
+	fmt.Fprintf(r.c.Out, "%s %s: %s\n", verb, actorName(class, id), text)
 }
 
 func (r *importReport) finish(n importer.Counts) (err error) {

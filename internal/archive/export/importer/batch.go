@@ -21,6 +21,15 @@ const (
 	maxPause    = 2 * time.Second
 )
 
+// mode says how a request treats its actors.
+type mode int
+
+const (
+	preview mode = iota
+	separately
+	together
+)
+
 // batch has the actors of one request.
 type batch struct {
 	class  string
@@ -71,7 +80,7 @@ func (r *run) retry(ctx context.Context, b *batch) error {
 			if waits && (busy || wrote) && !last {
 				b.add(actors[i])
 			} else {
-				r.count(actors[i], result)
+				r.settle(actors[i], result)
 			}
 		}
 		if busy && !last {
@@ -87,20 +96,32 @@ func (r *run) retry(ctx context.Context, b *batch) error {
 
 // send imports actors. It first uploads the blobs of those that a dry run would write.
 func (r *run) send(ctx context.Context, class string, actors []*line) ([]*messages.ImportResult, error) {
-	if r.DryRun || !slices.ContainsFunc(actors, func(l *line) bool { return len(l.blobs) > 0 }) {
-		return r.request(ctx, class, actors, r.DryRun, nil)
+	if !r.DryRun && !slices.ContainsFunc(actors, func(l *line) bool { return len(l.blobs) > 0 }) {
+		return r.request(ctx, class, actors, separately, nil)
 	}
-	results, err := r.request(ctx, class, actors, true, nil)
-	if err != nil {
-		return nil, err
+	results, err := r.request(ctx, class, actors, preview, nil)
+	if err != nil || r.DryRun {
+		return results, err
 	}
 	var written []*line
 	var places []int
-	var blobs []messages.Reference
 	for i, result := range results {
 		if writes(result) {
-			written, places, blobs = append(written, actors[i]), append(places, i), append(blobs, actors[i].blobs...)
+			written, places = append(written, actors[i]), append(places, i)
 		}
+	}
+	final, err := r.upload(ctx, class, written, separately)
+	for i, result := range final {
+		results[places[i]] = result
+	}
+	return results, err
+}
+
+// upload writes actors with their blobs.
+func (r *run) upload(ctx context.Context, class string, actors []*line, how mode) ([]*messages.ImportResult, error) {
+	var blobs []messages.Reference
+	for _, l := range actors {
+		blobs = append(blobs, l.blobs...)
 	}
 	var files []func() (io.ReadCloser, error)
 	for _, b := range messages.Distinct(blobs) {
@@ -111,23 +132,19 @@ func (r *run) send(ctx context.Context, class string, actors []*line) ([]*messag
 	if err != nil {
 		return nil, err
 	}
-	final, err := r.request(ctx, class, written, false, urls)
-	for i, result := range final {
-		results[places[i]] = result
-	}
-	return results, err
+	return r.request(ctx, class, actors, how, urls)
 }
 
-func (r *run) request(ctx context.Context, class string, actors []*line, dryRun bool, uploads []string) ([]*messages.ImportResult, error) {
+func (r *run) request(ctx context.Context, class string, actors []*line, how mode, uploads []string) ([]*messages.ImportResult, error) {
 	if len(actors) == 0 {
 		return nil, nil
 	}
-	if !dryRun {
+	if how != preview {
 		if err := r.checkErasures(ctx, class); err != nil {
 			return nil, err
 		}
 	}
-	m := &messages.ImportRequest{Class: class, ReplaceUntil: r.ReplaceUntil, DryRun: dryRun, Uploads: uploads, ImportId: r.id}
+	m := &messages.ImportRequest{Class: class, ReplaceUntil: r.ReplaceUntil, DryRun: how == preview, Together: how == together && len(actors) > 1, Uploads: uploads, ImportId: r.id}
 	for _, l := range actors {
 		m.Actors = append(m.Actors, l.actor)
 	}

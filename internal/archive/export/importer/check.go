@@ -164,7 +164,7 @@ func (c *checker) checkRepeats(ctx context.Context) error {
 	return c.eachLine(ctx, func(l *line) error {
 		switch identity := l.identity(); {
 		case first[identity] != 0 && l.actor != nil:
-			return c.invalid(l.number, "actor %s/%s is repeated from line %d", l.class, l.id, first[identity])
+			return c.invalid(l.number, "actor %s/%s is repeated from %s %d", l.class, l.id, c.unit(), first[identity])
 		case first[identity] != 0:
 			return c.invalid(l.number, "key %s of map %s is repeated from line %d", l.entry.Key, l.mapName, first[identity])
 		case suspects[c.seen.of(identity)]:

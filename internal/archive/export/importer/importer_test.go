@@ -21,6 +21,8 @@ import (
 // fakeNetwork records the actors that it is asked to write.
 type fakeNetwork struct {
 	written []string
+	states  []string // each after its actor's ID
+	schema  string
 	erased  time.Time
 	indexes []*messages.IndexInfo
 	outcome func(id string) messages.ImportOutcome // by default, each actor is created
@@ -30,7 +32,7 @@ func (n *fakeNetwork) Import(_ context.Context, m *messages.ImportRequest) (*mes
 	if m.Class == "no.Such" {
 		return nil, messages.Errorf(messages.NotFound, "import", m.Class, "no such class")
 	}
-	response := &messages.ImportResponse{LastErasure: max(n.erased.UnixMicro(), 0)}
+	response := &messages.ImportResponse{LastErasure: max(n.erased.UnixMicro(), 0), StateSchema: n.schema}
 	for _, a := range m.Actors {
 		result := &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_CREATED}
 		if n.outcome != nil {
@@ -38,6 +40,7 @@ func (n *fakeNetwork) Import(_ context.Context, m *messages.ImportRequest) (*mes
 		}
 		if response.Results = append(response.Results, result); !m.DryRun && writes(result) {
 			n.written = append(n.written, fmt.Sprint(m.Class, a))
+			n.states = append(n.states, a.ActorId+a.State)
 		}
 	}
 	return response, nil

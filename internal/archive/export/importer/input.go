@@ -1,5 +1,5 @@
 // Package importer checks a file of actors, and sends them to a network in batches. It reads the file
-// twice instead of keeping it in memory.
+// several times instead of keeping it in memory.
 package importer
 
 import (
@@ -27,6 +27,7 @@ type Input struct {
 	folder fs.FS // has the blobs
 	whole  bool  // the manifest's counts must match
 	close  func()
+	table  *table // nil unless the file is CSV
 
 	// Check sets these fields.
 	classes []*class
@@ -84,7 +85,14 @@ func (in *Input) invalid(line int, format string, args ...any) *messages.Error {
 	return messages.Errorf(messages.Invalid, op, in.place(line), format, args...)
 }
 
-func (in *Input) place(line int) string { return fmt.Sprintf("%s line %d", in.name, line) }
+func (in *Input) place(line int) string { return fmt.Sprintf("%s %s %d", in.name, in.unit(), line) }
+
+func (in *Input) unit() string {
+	if in.table != nil {
+		return "row"
+	}
+	return "line"
+}
 
 func (in *Input) openLines(root *os.Root) (*os.File, error) {
 	if !in.whole {

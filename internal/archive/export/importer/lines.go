@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/elasticcode/flow/internal/archive/export"
+	"github.com/elasticcode/flow/internal/archive/export/csvfile"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -49,6 +50,15 @@ type fields struct {
 
 // eachLine visits the lines of the input from its start, and skips empty ones.
 func (in *Input) eachLine(ctx context.Context, visit func(*line) error) error {
+	if in.table != nil {
+		return in.table.eachRow(ctx, func(row csvfile.Row) error {
+			l, err := in.table.actor(row)
+			if err != nil {
+				return err
+			}
+			return visit(l)
+		})
+	}
 	if _, err := in.file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -61,6 +71,9 @@ func (in *Input) eachLine(ctx context.Context, visit func(*line) error) error {
 			continue
 		}
 		l, err := parseLine(text)
+		if err != nil && number == 1 && text[0] != '{' && text[0] != '[' {
+			return in.invalid(number, "%v", err).WithHint("for a CSV file, name the class of its rows with --class")
+		}
 		if err != nil {
 			return in.invalid(number, "%v", err)
 		}

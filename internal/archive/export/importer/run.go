@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/elasticcode/flow/internal/archive/export/fieldtype"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -22,6 +23,11 @@ type Network interface {
 type Options struct {
 	ReplaceUntil int64 // in Unix microseconds; if 0, no actor is replaced
 	DryRun       bool
+	CSV          *CSV // nil for JSON Lines
+	// Warn receives each warning. It may be nil.
+	Warn func(text string)
+	// Missing is called before Confirm, for each actor that the import would create. It may be nil.
+	Missing func(class, id string)
 	// Confirm is called before the first write if data was erased after the time of the export. It may be nil.
 	Confirm func(erased time.Time) error
 	// Kept is called for each actor that is kept or refused. It may be nil.
@@ -48,6 +54,12 @@ type run struct {
 	batches  map[string]*batch  // by class
 	deferred map[string]*batch  // the actors to try again
 	claims   map[string]*claims // only in a dry run
+	declared map[string]*fieldtype.Class
+	warnings warnings
+
+	blocked      map[string][]*blocked // by class
+	blockedBytes int
+	replaced     map[[2]string]bool // by class and ID, the actors whose old values a result may still name
 
 	// These fields describe the latest actor.
 	actor *line
@@ -57,7 +69,13 @@ type run struct {
 
 // Run checks all input, and then imports it. After an error, the counts have what is known to be imported.
 func (in *Input) Run(ctx context.Context, to Network, o Options) (Counts, error) {
-	r := &run{Input: in, Options: o, to: to, id: rand.Text()[:8], batches: map[string]*batch{}, deferred: map[string]*batch{}, claims: map[string]*claims{}}
+	r := &run{Input: in, Options: o, to: to, id: rand.Text()[:8], batches: map[string]*batch{}, deferred: map[string]*batch{}, claims: map[string]*claims{},
+		declared: map[string]*fieldtype.Class{}, warnings: warnings{o.Warn, map[[2]string]bool{}}, blocked: map[string][]*blocked{}, replaced: map[[2]string]bool{}}
+	if o.CSV != nil {
+		if err := r.openTable(ctx); err != nil {
+			return r.counts, err
+		}
+	}
 	err := in.Check(ctx)
 	if err == nil {
 		err = r.checkClasses(ctx)
@@ -83,11 +101,16 @@ func (r *run) checkClasses(ctx context.Context) error {
 				return err
 			}
 		}
-		r.erased = response.LastErasure
+		r.erased, r.declared[k.name] = response.LastErasure, fieldtype.Parse(response.StateSchema, response.App)
 		r.batches[k.name], r.deferred[k.name] = &batch{class: k.name}, &batch{class: k.name}
 	}
 	if r.Manifest == nil || r.erased == 0 || r.Confirm == nil || time.UnixMicro(r.erased).Before(r.Manifest.Time) {
 		return nil
+	}
+	if r.Missing != nil {
+		if err := r.listMissing(ctx); err != nil {
+			return err
+		}
 	}
 	return r.Confirm(time.UnixMicro(r.erased))
 }
@@ -106,7 +129,7 @@ func (r *run) checkErasures(ctx context.Context, class string) error {
 
 func (r *run) write(ctx context.Context) error {
 	err := r.eachLine(ctx, func(l *line) error {
-		if l.actor == nil {
+		if r.warnAboutLine(l); l.actor == nil {
 			return r.addEntry(ctx, l)
 		}
 		if err := r.endActor(ctx); err != nil {
@@ -123,6 +146,9 @@ func (r *run) write(ctx context.Context) error {
 	for i := 0; i < len(r.classes) && err == nil; i++ {
 		err = r.retry(ctx, r.deferred[r.classes[i].name])
 	}
+	for i := 0; i < len(r.classes) && err == nil; i++ {
+		err = r.exchange(ctx, r.classes[i].name)
+	}
 	return err
 }
 
@@ -138,10 +164,10 @@ func (r *run) startActor(ctx context.Context, l *line) error {
 		return nil
 	}
 	l.actor.MapsDigest = digest[:]
-	results, err := r.request(ctx, l.class, []*line{l}, true, nil)
-	if err == nil && (r.DryRun || !writes(results[0])) {
+	results, err := r.request(ctx, l.class, []*line{l}, preview, nil)
+	if err == nil && (r.DryRun || !writes(results[0]) && !r.mayExchange(results[0])) {
 		r.skip = true
-		r.count(l, results[0])
+		r.settle(l, results[0])
 	}
 	return err
 }
@@ -156,7 +182,7 @@ func (r *run) addEntry(ctx context.Context, l *line) error {
 			return r.invalid(l.number, "%v", errChanged)
 		}
 		staged := &line{actor: &messages.ImportedActor{ActorId: a.ActorId, Maps: a.Maps, More: true, Generation: a.Generation}}
-		results, err := r.request(ctx, l.class, []*line{staged}, false, nil)
+		results, err := r.request(ctx, l.class, []*line{staged}, separately, nil)
 		if err != nil {
 			return err
 		}
@@ -196,7 +222,9 @@ func (r *run) count(l *line, result *messages.ImportResult) {
 	case messages.ImportOutcome_IMPORT_CREATED:
 		r.counts.Created++
 	case messages.ImportOutcome_IMPORT_REPLACED:
-		r.counts.Replaced++
+		if r.counts.Replaced++; r.DryRun && len(r.claims[l.class].indexes) > 0 {
+			r.replaced[[2]string{l.class, l.id}] = true
+		}
 	case messages.ImportOutcome_IMPORT_IDENTICAL:
 		r.counts.Identical++
 	case messages.ImportOutcome_IMPORT_NOT_UNIQUE:

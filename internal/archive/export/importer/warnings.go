@@ -1,0 +1,109 @@
+package importer
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/archive/export/fieldtype"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	"github.com/elasticcode/flow/messages/indexkey"
+)
+
+const maxWarnings = 100
+
+// warnings reports each kind of problem once.
+type warnings struct {
+	report func(string) // may be nil
+	seen   map[[2]string]bool
+}
+
+// isNew reports whether a problem has not occurred before, and remembers it.
+func (w *warnings) isNew(subject, problem string) bool {
+	key := [2]string{subject, problem}
+	if w.seen[key] || len(w.seen) > maxWarnings {
+		return false
+	}
+	if w.seen[key] = true; len(w.seen) > maxWarnings {
+		w.print(fmt.Sprintf("further warnings are omitted (limit %d)", maxWarnings))
+		return false
+	}
+	return true
+}
+
+func (w *warnings) print(text string) {
+	if w.report != nil {
+		w.report(text)
+	}
+}
+
+// warnAboutLine compares a line of JSON with its class. Such a line is imported as it is, because its
+// code may be deployed later.
+func (r *run) warnAboutLine(l *line) {
+	class := r.declared[l.class]
+	if class == nil || r.table != nil {
+		return
+	}
+	warn := func(name, problem string) {
+		if problem != "" && r.warnings.isNew(l.class, name) {
+			r.warnings.print(fmt.Sprintf("%s: %s; later lines are not reported for this name", r.place(l.number), problem))
+		}
+	}
+	if l.actor == nil {
+		warn("map "+l.mapName, entryProblem(class, l))
+		return
+	}
+	var state map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(l.actor.State), &state) // an actor can have only reminders
+	for _, name := range slices.Sorted(maps.Keys(state)) {
+		warn(name, r.fieldProblem(class, state, name))
+	}
+}
+
+func entryProblem(class *fieldtype.Class, l *line) string {
+	m, ok := class.Maps[l.mapName]
+	if !ok && !class.Open && !class.IsGo { // Go does not need to declare its maps
+		return fmt.Sprintf("the class has no stored map %.60q", l.mapName)
+	}
+	if _, err := class.Respell(m.Value, l.entry.Value); err != nil {
+		return fmt.Sprintf("the value in map %s %v", l.mapName, err)
+	}
+	return ""
+}
+
+// fieldProblem describes why methods or lookups may not read a field as it is meant, or returns "".
+func (r *run) fieldProblem(class *fieldtype.Class, state map[string]json.RawMessage, name string) string {
+	value, declared := state[name], class.Fields[name]
+	switch movedTo, convertedTo := actor.MovedTo(value), class.ConvertedTo(name); {
+	case movedTo != "" && declared != nil && class.ConvertedTo(movedTo) == "":
+		return fmt.Sprintf("field %s has moved to %.60s, so the deployed code cannot load the actor", name, movedTo)
+	case movedTo != "":
+		return ""
+	case convertedTo != "" && !actor.IsAbsent(state[convertedTo]):
+		return fmt.Sprintf("both %s and %s have values, so the deployed code cannot load the actor", name, convertedTo)
+	case declared == nil && convertedTo == "":
+		return unknownField(class, name)
+	}
+	stored, err := class.Respell(declared, string(value))
+	if err != nil {
+		return fmt.Sprintf("field %s %v", name, err)
+	}
+	if r.Manifest == nil && !bytes.Equal(indexkey.Encode(value), indexkey.Encode([]byte(stored))) {
+		return fmt.Sprintf("field %s is %.60s, but methods store %.60s, so lookups and unique attributes can miss it", name, value, stored)
+	}
+	return ""
+}
+
+func unknownField(class *fieldtype.Class, name string) string {
+	for stored, field := range class.Fields {
+		if field.Name == name {
+			return fmt.Sprintf("field %s is stored as %q, so methods do not read this value", name, stored)
+		}
+	}
+	if class.Open {
+		return ""
+	}
+	return fmt.Sprintf("the class has no field %.60q", name)
+}
