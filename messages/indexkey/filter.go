@@ -10,7 +10,10 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-const finding = "find actors"
+const (
+	finding = "find actors"
+	end     = "\xff" // is not in UTF-8
+)
 
 // Interval has the byte strings from From up to, but not including, To. It is empty unless From < To.
 type Interval struct{ From, To string }
@@ -18,7 +21,6 @@ type Interval struct{ From, To string }
 // Select returns the interval of the keys that a filter selects, each followed by any UTF-8 text. The
 // error has the kind Invalid.
 func Select(f *messages.ActorFilter) (Interval, error) {
-	const end = "\xff" // is not in UTF-8
 	var keys [3][]byte
 	for i, value := range [...]string{f.GetEquals(), f.GetStart(), f.GetStop()} {
 		if value == "" {
@@ -50,13 +52,14 @@ func Select(f *messages.ActorFilter) (Interval, error) {
 
 // ParseFilter parses conditions such as status=open and due<2027-02. A value that is not valid JSON is a
 // string. It returns nil if there are no conditions, and an error of the kind Invalid for a malformed one.
+// If all bounds are unquoted times with an offset, the filter compares by value.
 //
 // Several attributes are joined with commas, so that the lookup's error can list the class's indexes.
 func ParseFilter(conditions []string) (*messages.ActorFilter, error) {
 	if len(conditions) == 0 {
 		return nil, nil
 	}
-	f := &messages.ActorFilter{}
+	f := &messages.ActorFilter{ByValue: true}
 	var attributes []string
 	for _, condition := range conditions {
 		at := strings.IndexAny(condition, "=<>")
@@ -81,6 +84,8 @@ func ParseFilter(conditions []string) (*messages.ActorFilter, error) {
 				WithHint("a lookup selects one value, or one range")
 		}
 		*bound = cmp.Or(*bound, asJSON(strings.TrimSpace(value)))
+		_, hasOffset, _ := ParseTime(strings.TrimSpace(value))
+		f.ByValue = f.ByValue && hasOffset && bound != &f.Equals
 	}
 	f.Attribute = strings.Join(attributes, ",")
 	return f, nil

@@ -23,11 +23,16 @@ const MaxSorted = 256
 //	negative …                        the same, with all bits inverted
 //	text bytes 0 0                    each byte is incremented, which UTF-8 has room for
 //	text bytes 0 1 hash(32)           a string that is longer than MaxSorted
+//	byValue number                    a declared decimal, or the seconds of a declared time
 const (
 	negative = 1 + iota
 	zero
 	positive
 	text
+	byValue
+
+	// FirstMark and the bytes above it are whole keys, for entries that have no value.
+	FirstMark
 )
 
 const exponentSize = 4
@@ -106,8 +111,10 @@ func encodeNumber(value []byte) []byte {
 // Len returns the length of the key at the start of b.
 func Len(b []byte) int {
 	const head = 1 + exponentSize
-	switch b[0] {
-	case zero:
+	switch min(b[0], FirstMark) {
+	case byValue:
+		return 1 + Len(b[1:])
+	case zero, FirstMark:
 		return 1
 	case positive:
 		return head + bytes.IndexByte(b[head:], 0) + 1

@@ -115,6 +115,7 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 	s.check("flowcli export --class shop.Cart --where items=1 --to none 2>&1 | grep -o owner; ls none 2>/dev/null; echo $?", "owner\n2")
 	s.check("flowcli erase --class shop.Cart --where owner=c42 --reason T-1 --yes", "erased 0 calls and 1 actor")
 	s.check("flowcli import found; echo $?", "...pass --yes\n2")
+	s.check("flowcli import found --dry-run 2>&1", "...may have been erased: shop.Cart/42")
 	s.check("flowcli import found --yes", "1 created, 0 replaced, 0 identical, 0 kept")
 
 	s.check(`printf '{"class":"shop.Cart","actor_id":"%s","state":{"owner":"%s"}}\n' 1 c42 2 new 3 new > owners.jsonl`, "")
@@ -122,6 +123,13 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 		s.check("flowcli import owners.jsonl "+flag+" 2>/dev/null | grep -c 'refused shop.Cart/[13]: another actor has the same owner\\|1 created, .* 0 kept, 2 refused'", "3")
 	}
 	s.check("flowcli export --class shop.Cart --where owner=new --to new >/dev/null; cat new/actors.jsonl", `{"class":"shop.Cart","actor_id":"2","state":{"owner":"new"}}`)
+
+	// Two actors swap their owners.
+	s.check("flowcli export --class shop.Cart --to unswapped && for step in '42 x spare' '43 x c42' '42 x c43'; do flowcli run shop.Cart.add $step; done", "")
+	for _, flag := range []string{" --dry-run", ""} {
+		s.check("flowcli import unswapped --replace-until "+now()+flag, "...0 created, 2 replaced, ... 0 kept")
+	}
+	s.check("flowcli -o jsonl ls actors shop.Cart --where owner=c42", `..."actor_id":"42"...`)
 
 	s.check(`echo '{"class":"shop.Cart","actor_id":"8","reminders":[{"method":"abandon","due":"2020-01-01T00:00:00Z"}]}' > due.jsonl`, "")
 	for _, flag := range []string{"--dry-run", ""} {

@@ -76,6 +76,8 @@ var stages = []stage{
 		script: `FLOW_BIN=$ROOT/bin python3 sdk/conformance/test_tenants.py -v`},
 	{name: "batches", suite: check, about: "an invalid call fails no other call of its request", after: []string{"binaries"}, programs: []string{"node"},
 		script: `python3 sdk/conformance/test_batches.py -v`},
+	{name: "tables", suite: check, about: "methods and indexes read a table from PostgreSQL in every language", after: []string{"binaries", "programs-env"}, programs: []string{"node"},
+		script: `PATH+=:$ROOT/bin/env/programs/bin; FLOW_BIN=$ROOT/bin python3 sdk/conformance/test_tables.py -v`},
 	{name: "libraries", suite: check, about: "shared calls with real database, logging and tracing libraries", after: []string{"binaries", "libraries-env", "programs-env", "npm"},
 		each:   `find sdk/conformance/libraries -maxdepth 1 -name 'test_*.py' -printf '%f\n'`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; cd sdk/conformance/libraries; PYTHONPATH=$ROOT/sdk/python/tests "$ROOT/bin/env/libraries/bin/python3" -m unittest -v "$1"`},

@@ -40,6 +40,9 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 		if class = selection.FindClass(view, m.Class); class.Processor == nil {
 			return selection.UnknownClass(opImport, m.Class)
 		}
+		if len(m.Actors) == 0 {
+			response.StateSchema, response.App = model.StateSchema(view, class.Processor.Id, class.Name), class.Processor.GetProcessor().App
+		}
 		for _, e := range model.Erasures(view, 0, 1) {
 			response.LastErasure = e.Created
 		}
@@ -51,6 +54,11 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 	actors, err := decode(m, class)
 	if err != nil {
 		return nil, err
+	}
+	if m.Together {
+		if size := proto.Size(&messages.ImportActors{Actors: actors}); size > messages.MaxImportTogether {
+			return nil, messages.Errorf(messages.Invalid, "", "", "the actors are too large to be written together: %d bytes (limit %d)", size, messages.MaxImportTogether)
+		}
 	}
 	if response.Results, err = s.compare(ctx, class, m, actors); err != nil || m.DryRun {
 		return response, err
@@ -86,7 +94,7 @@ func (s *Service) compare(ctx context.Context, class *selection.Class, m *messag
 		i := index[a.ActorId]
 		if r := results[i]; r.Outcome == messages.ImportOutcome_IMPORT_STAGED { // otherwise a has further entries
 			if r.Outcome = calls.ImportOutcome(a, m.ReplaceUntil); a.Taken != "" && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
-				r.Outcome, r.Attribute = messages.ImportOutcome_IMPORT_NOT_UNIQUE, a.Taken
+				r.Outcome, r.Attribute, r.Holders = messages.ImportOutcome_IMPORT_NOT_UNIQUE, a.Taken, a.Holders
 			}
 			if selection.Exists(a) && export.Same(a, actors[i], now) {
 				stored[i] = new(export.Digest)
@@ -114,8 +122,11 @@ func (s *Service) write(ctx context.Context, class *selection.Class, m *messages
 	counts := new(messages.ImportCounts)
 	for len(actors) > 0 && err == nil {
 		n, began := commandSize(actors), time.Now()
+		if m.Together {
+			n = len(actors)
+		}
 		var written []*messages.ImportResult
-		written, err = s.propose(ctx, class.Partition(), &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n]})
+		written, err = s.propose(ctx, class.Partition(), &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n], Together: m.Together})
 		for i, r := range written {
 			results[i].Outcome, results[i].Attribute, results[i].Generation = r.Outcome, r.Attribute, r.Generation
 			switch r.Outcome {

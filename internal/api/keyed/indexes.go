@@ -45,6 +45,9 @@ func (s *Actors) Find(ctx context.Context, request *connect.Request[messages.Fin
 	if errors.Is(err, messages.NotFound) || errors.Is(err, messages.Invalid) && m.PageToken == "" {
 		err = s.explainMissingIndex(bounded, c, m.Where.Attribute, err)
 	}
+	if e, ok := errors.AsType[*messages.Error](err); ok && errors.Is(e, messages.Conflict) { // the index lacks values
+		err = messages.Errorf(messages.Unavailable, op, subject, "%s", e.Reason).WithHint("%s", e.Hint)
+	}
 	return rpc.Respond(response.GetActors(), rpc.Annotate(ctx, err, op, subject))
 }
 

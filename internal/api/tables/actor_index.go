@@ -84,7 +84,7 @@ func (r *reading) indexedAttributes(ctx context.Context, q *Query, class actorCl
 		return nil, err
 	}
 	for _, index := range page.Msg.Indexes {
-		if !oneAttribute || index.Attribute == name {
+		if !oneAttribute && (!index.Undeclared || index.Problem == "") || index.Attribute == name {
 			attributes = append(attributes, index.Attribute)
 		}
 	}
@@ -131,6 +131,7 @@ func splitByType(f *messages.ActorFilter) []*messages.ActorFilter {
 
 // readEntries reads the entries that a filter selects, page by page.
 func (r *reading) readEntries(ctx context.Context, q *Query, class actorClass, where *messages.ActorFilter) Rows {
+	where.AsStored = true // SQLite compares a decimal as text
 	request := &messages.FindActorsRequest{Class: class.request, Where: where, Rows: firstEntries, State: q.Columns["state"], Reverse: q.Order == Descending}
 	var page []*messages.ActorInfo
 	done := false

@@ -77,15 +77,22 @@ func undeclared(indexes []*messages.DeclaredIndex) []*messages.DeclaredIndex {
 // followIndexes applies the indexes of the code that becomes a processor's current code.
 func (c *change) followIndexes(o *messages.Object, functions []*messages.Function) {
 	if FeatureLevel(c) >= messages.LevelIndexes {
-		c.saveIndexes(o, mergeIndexes(indexesOf(functions), undeclared(c.keptIndexes(o))))
+		c.saveIndexes(o, mergeIndexes(describedIndexes(c, functions, o.GetProcessor().ResolvedCommit), undeclared(c.keptIndexes(o))))
 	}
 }
 
 // addIndexes adds the indexes of a canary or of an arriving version.
-func (c *change) addIndexes(o *messages.Object, functions []*messages.Function) {
-	if FeatureLevel(c) >= messages.LevelIndexes {
-		c.saveIndexes(o, mergeIndexes(c.keptIndexes(o), undeclared(indexesOf(functions))))
+func (c *change) addIndexes(o *messages.Object, functions []*messages.Function, commit string) {
+	if FeatureLevel(c) < messages.LevelIndexes {
+		return
 	}
+	kept, added := c.keptIndexes(o), undeclared(describedIndexes(c, functions, commit))
+	for _, d := range kept {
+		if at, ok := slices.BinarySearchFunc(added, d, compareIndexes); ok && d.Undeclared {
+			d.ValueType, d.Loader = added[at].ValueType, added[at].Loader
+		}
+	}
+	c.saveIndexes(o, mergeIndexes(kept, added))
 }
 
 // adoptIndexes applies the declarations that an older node has stored below LevelIndexes.

@@ -55,6 +55,34 @@ func TestOnlyPruningDropsAnIndex(t *testing.T) {
 	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Force: true}) // Check looks for leftovers
 }
 
+func TestTheCodeThatDeclaresAnIndexLoadsIt(t *testing.T) {
+	w := withAppAt(t, messages.LevelIndexValues)
+	deploy := func(attributes, want string) {
+		t.Helper()
+		m := w.indexedManifest("index=" + attributes)
+		m.Functions[0].StateSchema = `{"properties":{"a":{"anyOf":[{"format":"decimal"},{"type":"null"}]},"b":{"x-constructor":true},"c":{"format":"date-time"}},
+			"x-convert":[{"to":"y","from":"x"},{"to":"z","from":"w"},{"to":"c","from":"y"}]}`
+		w.reportsApp(m)
+		var got []string
+		for _, d := range Indexes(w.state, w.processor("shop").Id) {
+			got = append(got, strings.Join(append([]string{d.Attribute, d.ValueType, d.Loader.GetCommit()}, d.Loader.GetSources()...), ","))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("the indexes are %q, want %q", got, want)
+		}
+	}
+	deploy("a", "a,decimal,")
+	w.pushApp("c2", true)
+	deploy("a,b", "a,decimal, b,,c2")
+	w.pushApp("c3", true)
+	deploy("a,b", "a,decimal, b,,c3")
+	w.set("shop", &messages.Processor{Canary: "10%"}, canaryField)
+	w.pushApp("c4", false)
+	deploy("a,b,c", "a,decimal, b,,c3 c,time,c4,y,x")
+	w.do(w.verdict("shop", ""))
+	deploy("a,b,c", "a,decimal, b,,c4 c,time,c4,y,x")
+}
+
 func TestCanaryAddsItsIndexesButNotItsRules(t *testing.T) {
 	w := withAppAt(t, messages.LevelIndexes)
 	w.reportsApp(w.indexedManifest("index=status", `index_defaults={"status":1}`))

@@ -171,7 +171,7 @@ func (c *change) routeCanary(o *messages.Object, next *messages.Manifest) {
 	c.Set(path(canaryRoutes, o.Id), encode(route))
 	p.CanaryRun = &messages.CanaryRun{State: messages.CanaryRunning, Id: c.index, Started: c.now, Added: route.Added}
 	c.save(o)
-	c.addIndexes(o, next.Functions)
+	c.addIndexes(o, next.Functions, route.Code.Commit)
 	addLimits(c, o, next.Functions)
 	c.configureProcessor(o) // before the new sockets, whose calls need the route
 	if refusal := c.addFunctions(o, added, next.Sockets); refusal != nil {

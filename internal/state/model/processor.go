@@ -171,6 +171,7 @@ func (c *change) configureProcessor(o *messages.Object) {
 		if m.Code != nil {
 			m.Since = c.index // of the news, and no part of them
 		}
+		followIndexCommit(c, o, m.Commit)
 		c.send(messages.GroupID(o.GetProcessor().Partition), m)
 	}
 }

@@ -196,7 +196,7 @@ func (c *change) updateVersion(s *versionSet, v *messages.StoredVersion, node *m
 func (c *change) storeManifest(s *versionSet, v *messages.StoredVersion, m *messages.Manifest, settings string) {
 	v.Revision, v.Digest, v.Settings, v.Warning, v.Conflict = m.Revision, m.Digest, settings, "", ""
 	c.Set(manifestKey(s.processor.Id, v), encode(m))
-	c.addIndexes(s.processor, m.Functions)
+	c.addIndexes(s.processor, m.Functions, v.GetCode().GetCommit())
 	addLimits(c, s.processor, m.Functions)
 }
 

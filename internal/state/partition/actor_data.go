@@ -31,7 +31,7 @@ func ActorData(view kv.View, q *messages.ActorDataQuery, now int64) *messages.Ac
 			a = calls.ReadActor(view, id)
 		}
 		if i < len(q.States) && len(q.States[i]) > 0 {
-			a.Taken = calls.TakenAttribute(view, id, q.States[i])
+			a.Taken, a.Holders = calls.Holders(view, id, q.States[i])
 		}
 		size += len(name) + len(a.State) + len(a.Reminders)*messages.MaxName
 		if class.HasMaps {

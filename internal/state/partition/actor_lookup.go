@@ -28,9 +28,15 @@ func findActors(view kv.View, group messages.GroupID, class *actor.Class, q *mes
 	if err != nil {
 		return err
 	}
-	in, err := remainingInterval(q)
+	in, err := remainingInterval(x, q)
 	if err != nil {
 		return err
+	}
+	if refusal := missingValues(view, class, x, "class "+q.Class); refusal != nil {
+		return refusal
+	}
+	if q.Where.ByValue {
+		page.Indexes = describeIndexes(view, class, x)
 	}
 	var found []actor.Entry
 	var previous actor.Entry
@@ -53,7 +59,7 @@ func findActors(view kv.View, group messages.GroupID, class *actor.Class, q *mes
 		id := keyed.ID{Scope: class.Scope, Name: e.Actor}
 		state := actor.Load(view, id)
 		info := describeActor(view, group, class, id, state, q.State)
-		info.IndexValue = string(actor.IndexedValues([]actor.Index{x}, state.JSON)[0])
+		info.IndexValue = string(x.Value(view, e.Actor, x.Stored(state.JSON)))
 		page.Actors, size = append(page.Actors, info), size+len(info.State)+len(info.IndexValue)
 	}
 	return nil
@@ -100,7 +106,7 @@ func isShared(view kv.View, x actor.Index, e actor.Entry) bool {
 func chooseIndex(class *actor.Class, indexes []actor.Index, q *messages.ActorsQuery) (actor.Index, error) {
 	attribute, subject := q.Where.Attribute, "class "+q.Class
 	at := slices.IndexFunc(indexes, func(x actor.Index) bool { return x.Attribute == attribute })
-	if at >= 0 && indexes[at].Building {
+	if at >= 0 && (indexes[at].Building || indexes[at].Retyping && isByValue(indexes[at], q)) {
 		return actor.Index{}, messages.Errorf(messages.Unavailable, findingActors, subject, "the index of %s is still being built: %d of %d actors",
 			attribute, min(indexes[at].Progress, class.Actors), class.Actors).WithHint("try again later")
 	}
@@ -121,6 +127,12 @@ func chooseIndex(class *actor.Class, indexes []actor.Index, q *messages.ActorsQu
 	return actor.Index{}, refusal.WithHint("the class's indexes are: %s", strings.Join(names, ", "))
 }
 
+// isByValue reports whether a query reads the entries of decimals or times.
+func isByValue(x actor.Index, q *messages.ActorsQuery) bool {
+	_, ok := indexkey.SelectValues(x.ValueType, q.Where)
+	return ok && !q.Duplicates
+}
+
 // entryToken returns the page token that continues after an entry.
 func entryToken(e actor.Entry) string {
 	return "i" + base64.RawURLEncoding.EncodeToString([]byte(e.Position()))
@@ -133,6 +145,7 @@ func selectedInterval(f *messages.ActorFilter) (indexkey.Interval, error) {
 	if err != nil {
 		return in, err
 	}
+	in.To = min(in.To, indexkey.AsStored.To)
 	firstString := string(indexkey.Encode([]byte(`""`)))
 	for _, bound := range [...]string{f.Start, f.Stop} {
 		if strings.HasPrefix(strings.TrimSpace(bound), `"`) {
@@ -145,8 +158,12 @@ func selectedInterval(f *messages.ActorFilter) (indexkey.Interval, error) {
 }
 
 // remainingInterval returns the positions that a query selects after its page token.
-func remainingInterval(q *messages.ActorsQuery) (indexkey.Interval, error) {
+func remainingInterval(x actor.Index, q *messages.ActorsQuery) (indexkey.Interval, error) {
 	in, err := selectedInterval(q.Where)
+	byValue := isByValue(x, q)
+	if byValue {
+		in, _ = indexkey.SelectValues(x.ValueType, q.Where)
+	}
 	if err != nil || q.PageToken == "" {
 		return in, err
 	}
@@ -154,6 +171,9 @@ func remainingInterval(q *messages.ActorsQuery) (indexkey.Interval, error) {
 	last, err := base64.RawURLEncoding.DecodeString(encoded)
 	if !ok || err != nil {
 		return in, messages.Errorf(messages.Invalid, findingActors, "", "invalid page token")
+	}
+	if byValue != (string(last) >= indexkey.ByValue.From) {
+		return in, messages.Errorf(messages.Invalid, findingActors, "", "invalid page token: the type of %s has changed", x.Attribute).WithHint("repeat the lookup")
 	}
 	if q.Reverse {
 		in.To = min(in.To, string(last))
@@ -163,10 +183,14 @@ func remainingInterval(q *messages.ActorsQuery) (indexkey.Interval, error) {
 	return in, nil
 }
 
-func describeIndexes(indexes []actor.Index) (infos []*messages.IndexInfo) {
+func describeIndexes(view kv.View, class *actor.Class, indexes ...actor.Index) (infos []*messages.IndexInfo) {
 	for _, x := range indexes {
-		infos = append(infos, &messages.IndexInfo{Attribute: x.Attribute, Unique: x.Unique, DefaultValue: x.Default,
-			Building: x.Building, Progress: int64(x.Progress), Undeclared: x.Undeclared})
+		info := &messages.IndexInfo{Attribute: x.Attribute, Unique: x.Unique, DefaultValue: x.Default,
+			Building: x.Building, Progress: int64(x.Progress), Undeclared: x.Undeclared, ValueType: x.ValueType}
+		if refusal := missingValues(view, class, x, ""); refusal != nil && !x.Building {
+			info.Problem = refusal.Reason
+		}
+		infos = append(infos, info)
 	}
 	return infos
 }

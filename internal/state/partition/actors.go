@@ -47,7 +47,7 @@ func Actors(view kv.View, group messages.GroupID, q *messages.ActorsQuery) (*mes
 		}
 		return page, nil
 	}
-	page.Indexes = describeIndexes(class.Indexes(view))
+	page.Indexes = describeIndexes(view, class, class.Indexes(view)...)
 	after, err := keyAfter(op, q.PageToken)
 	if err != nil {
 		return nil, err

@@ -4,8 +4,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/indexkey"
 )
 
@@ -22,7 +24,9 @@ func (c *check) indexes() {
 		matched := c.matchEntries(scope, indexes)
 		for i, x := range indexes {
 			c.that(counts[x.Number] == matched[i], "index %s of class %d has %d stale entries", x.Attribute, scope, counts[x.Number]-matched[i])
-			c.that(x.Building == c.continues(timer.BuildIndex, uint64(scope)<<32|uint64(x.Number)), "index %s of class %d and its build timer disagree", x.Attribute, scope)
+			c.that(x.IsScanning() == c.continues(timer.BuildIndex, uint64(scope)<<32|uint64(x.Number)), "index %s of class %d and its build timer disagree", x.Attribute, scope)
+			c.that(x.Call != 0 || !calls.CanLoadIndex(c.view, x) || !x.HasMarks(c.view, actor.Pending, actor.Stale) || c.continues(timer.LoadIndex, uint64(scope)<<32|uint64(x.Number)),
+				"index %s of class %d does not load its actors", x.Attribute, scope)
 			delete(counts, x.Number)
 		}
 	}
@@ -31,18 +35,40 @@ func (c *check) indexes() {
 	}
 }
 
-// matchEntries returns, for each index, the number of states whose entry exists.
+// matchEntries returns, for each index, the number of entries that belong to a state.
 func (c *check) matchEntries(scope uint32, indexes []actor.Index) []int {
 	matched := make([]int, len(indexes))
 	for id, state := range actor.In(c.view, scope, nil) {
-		for i, value := range actor.IndexedValues(indexes, state.JSON) {
-			e := actor.Entry{Value: indexkey.Encode(value), Actor: id.Name}
-			if e.Value != nil && actor.HasEntry(c.view, indexes[i].Number, e) {
-				matched[i]++
-			} else if e.Value != nil && !indexes[i].Building {
-				c.wrong("actor %v is missing from the index %s", id, indexes[i].Attribute)
-			}
+		for i, x := range indexes {
+			matched[i] += c.matchActor(x, id.Name, state.JSON)
 		}
 	}
+	return matched
+}
+
+func (c *check) matchActor(x actor.Index, name string, state []byte) (matched int) {
+	// An entry that is not settled may still be that of an earlier declaration.
+	expect := func(key []byte, wanted, settled bool) {
+		if key == nil || !wanted && settled {
+			return
+		}
+		if actor.HasEntry(c.view, x.Number, actor.Entry{Value: key, Actor: name}) {
+			matched++
+		} else if settled && !x.Building {
+			c.wrong("actor %q is missing from the index %s", name, x.Attribute)
+		}
+	}
+	stored := x.Stored(state)
+	_, needed := x.Needs(state, stored)
+	_, loaded := x.Note(c.view, actor.Loaded, name)
+	value, known, settled := x.Value(c.view, name, stored), loaded || !needed, !x.Rescanning || !actor.IsAbsent(stored)
+	expect(indexkey.Encode(value), known, settled)
+	for _, valueType := range [...]string{messages.IndexDecimal, messages.IndexTime} {
+		expect(indexkey.EncodeValue(valueType, value), known && valueType == x.ValueType, settled && !x.Retyping)
+	}
+	expect(actor.Moved.Of(name).Value, !needed && actor.MovedTo(stored) != "", settled)
+	expect(actor.Pending.Of(name).Value, !known, settled)
+	expect(actor.Stale.Of(name).Value, false, !loaded)
+	expect(actor.Loaded.Of(name).Value, needed && loaded, settled)
 	return matched
 }

@@ -46,6 +46,7 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 		ctx.UpdateCredit(l)
 	}
 	ctx.MarkReady(p)
+	calls.ResumeIndexLoads(ctx, p.ID)
 	return &messages.Reply{}, nil
 }
 

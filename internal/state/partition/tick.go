@@ -135,6 +135,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return calls.PurgeClass(ctx, t, budget)
 	case timer.BuildIndex:
 		return calls.BuildIndex(ctx, t, budget)
+	case timer.LoadIndex:
+		calls.LoadIndex(ctx, t)
 	case timer.DropIndex:
 		return calls.DropIndex(ctx, t, budget)
 	case timer.PurgeMaps:

@@ -34,7 +34,7 @@ Then run: go test ./internal/state/storedtext -update`
 
 // readOnly matches the files that never write state: tests, invariant checkers and explanations.
 var readOnly = regexp.MustCompile(`_test\.go$|/partitiontest/|/readplan/|/model/demand/|/check(_\w+)?\.go$|` +
-	`/partition/(backlog|backlog_limits|explain|explain_limits|explain_patches|shared_limits|journals|waiting|gates/view|gates/deadlock)\.go$`)
+	`/partition/(backlog|backlog_limits|explain|explain_limits|explain_patches|index_problems|shared_limits|journals|waiting|gates/view|gates/deadlock)\.go$`)
 
 // notStored lists the functions that build rejections and fatal errors.
 var notStored = []string{"Errorf", "WithHint", "Fail", "panic", "invalid", "refused"}

@@ -156,6 +156,7 @@ class Runner {
     try {
       const { name } = call;
       if (name[0] === '@') return (this.stateful ??= new (require('./stateful.cjs').Stateful)(this)).run(call, json);
+      if (name === '?index') return call.finish(require('./index_values.cjs').indexValues(this, JSON.parse(json)[0]), routed);
       if (this.last?.name !== name) this.last = { name, found: this.module.find(name) };
       const { found } = this.last;
       const bound = this.module.bind(name, this.inputs.decode(json), () => decodeNumbersAsText(json));

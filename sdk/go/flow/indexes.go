@@ -86,7 +86,8 @@ func zeroField(state reflect.Type, name string) raw {
 }
 
 // A Lookup selects actors by an indexed field. Each value must encode as a number, a string or a
-// boolean, and nil sets no condition.
+// boolean, and nil sets no condition. A time or a decimal in Start or Stop is compared by value if the
+// field has that type.
 type Lookup struct {
 	Field       string
 	Equals      any
@@ -107,7 +108,33 @@ func (l Lookup) filter() (object, error) {
 		}
 		where[side] = string(text)
 	}
+	if (isOrdered(l.Start) || isOrdered(l.Stop)) && l.Equals == nil {
+		where["byValue"] = true
+	}
 	return where, nil
+}
+
+// fill sets the field of a struct to the value by which it was found, which its state may not store yet.
+func (l Lookup) fill(state any, indexed string) {
+	if indexed != "" && hasField(reflect.TypeOf(state), l.Field) {
+		_ = unmarshal(mustMarshal(object{l.Field: raw(indexed)}), state) // a client may declare another type
+	}
+}
+
+// isOrdered reports whether a bound is a time or a decimal.
+func isOrdered(bound any) bool {
+	return bound != nil && schema.OfStored(schema.Indirect(reflect.TypeOf(bound)))["format"] != nil
+}
+
+// findPage requests a page of a lookup. An older node compares all bounds as text, and reports the
+// unknown field only in its message.
+func findPage(ctx context.Context, c *Client, request object, page any) error {
+	err := c.post(ctx, "Actors/Find", request, page)
+	if err != nil && strings.Contains(err.Error(), `unknown field "byValue"`) {
+		delete(request["where"].(object), "byValue")
+		return c.post(ctx, "Actors/Find", request, page)
+	}
+	return err
 }
 
 // FindActors yields the IDs and committed states of the actors that a lookup selects, in the order of
@@ -123,15 +150,16 @@ func FindActors[S any](ctx context.Context, c *Client, class string, l Lookup) i
 		left := max(l.Limit, 0)
 		for token, rows := "", firstPage; err == nil; rows = maxPage {
 			var page struct {
-				Actors        []struct{ ActorID, State string }
+				Actors        []struct{ ActorID, State, IndexValue string }
 				NextPageToken string
 			}
-			err = c.post(ctx, "Actors/Find", object{"class": class, "where": where, "state": true, "reverse": l.Reverse, "pageToken": token, "rows": min(cmp.Or(left, rows), maxPage)}, &page)
+			err = findPage(ctx, c, object{"class": class, "where": where, "state": true, "reverse": l.Reverse, "pageToken": token, "rows": min(cmp.Or(left, rows), maxPage)}, &page)
 			for _, found := range page.Actors {
 				e := Entry[string, S]{Key: found.ActorID}
 				if err = layoutOf(reflect.TypeFor[S](), class).decode(c.blobs(ctx, ""), "the state of actor "+e.Key, []byte(found.State), &e.Value); err != nil {
 					break
 				}
+				l.fill(&e.Value, found.IndexValue)
 				if !yield(e, nil) || left == 1 {
 					return
 				}

@@ -199,6 +199,8 @@ func (r *runner) dispatch(a *attempt) wire.Response {
 	a.function = f
 	isMethod := func(kind string) bool { return kind == kindMethod || kind == kindReadOnly }
 	switch missing := f == nil || f.kind != kind && !(isMethod(kind) && isMethod(f.kind)); {
+	case missing && a.call.Function == indexFunction:
+		return responseOf(r.app.indexValues(a.call.Arguments[0]))
 	case missing && r.hello.Local != nil && strings.HasPrefix(a.call.Function, "?"):
 		return responseOf(r.app.probe(a.call))
 	case missing && a.context.Turn != nil:

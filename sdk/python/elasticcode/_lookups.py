@@ -27,24 +27,40 @@ def find_actors(
     It selects one `value`, or the values from `start` up to but not including `stop`. `reverse` yields the greatest
     first. A state is the committed JSON, without declared types. It can lack other attributes that have their default.
     If `cls` is a class, its `names` and `convert` apply.
+    A range compares by value if the attribute and its bounds are a `Decimal` or a `datetime`.
     """
     actors: Actor[Any] = Actor(cls, "")
     if (running := _scope.current.get()) is not None and running.durable:
         raise Refused("a @durable function cannot search for actors; call find_actors() in a step")
     if limit is not None and (type(limit) is not int or limit < 0):
         raise ValueError(f"limit must be an integer that is not negative, or None, not {limit!r}")
-    if is_a(start, "decimal.Decimal") or is_a(stop, "decimal.Decimal"):
-        raise Refused("start and stop cannot be a Decimal, because decimals sort as text; index an integer attribute instead, such as the amount in cents")
     bounds = {**({} if value is ... else {"equals": value}), **{side: bound for side, bound in (("start", start), ("stop", stop)) if bound is not None}}
-    where = {side: _encoding.encode(bound, "the value", edition=3) for side, bound in bounds.items()}
+    where: dict[str, Any] = {side: _encoding.encode(bound, "the value", edition=3) for side, bound in bounds.items()}
+    has_decimal, has_time = (is_a(start, kind) or is_a(stop, kind) for kind in ("decimal.Decimal", "datetime.datetime"))
+    if has_decimal and value is not ...:
+        raise Refused("pass either a value or a range of decimals, but not both")
+    if has_decimal or has_time:
+        where["byValue"] = True
     request = {"class": actors._name, "where": {"attribute": actors._stored(attribute), **where}, "state": True, "reverse": bool(reverse)}
-    return ((id, {attribute: indexed, **as_attributes(actors._class, state)}) for id, indexed, state in _pages(_client.current(), request, limit))
+    return ((id, {attribute: indexed, **as_attributes(actors._class, state)}) for id, indexed, state in _pages(_client.current(), request, limit, has_decimal))
 
 
-def _pages(network: _client.Network, request: dict[str, Any], limit: int | None) -> Iterator[tuple[str, Any, dict[str, Any]]]:
-    rows = 100  # a small first page is often enough
+def _page(network: _client.Network, request: dict[str, Any]) -> dict[str, Any]:
+    try:
+        return network.ask("Actors/Find", request)
+    except Refused as error:
+        if 'unknown field "byValue"' not in str(error):  # an older node reports this only in its message
+            raise
+    del request["where"]["byValue"]
+    return network.ask("Actors/Find", request)
+
+
+def _pages(network: _client.Network, request: dict[str, Any], limit: int | None, has_decimal: bool) -> Iterator[tuple[str, Any, dict[str, Any]]]:
+    rows, attribute = 100, request["where"]["attribute"]  # a small first page is often enough
     while limit != 0:
-        page = network.ask("Actors/Find", {**request, "rows": min(limit or rows, _MAX_PAGE)})
+        page = _page(network, {**request, "rows": min(limit or rows, _MAX_PAGE)})
+        if has_decimal and not any(index.get("valueType") == "decimal" for index in page.get("indexes", ())):
+            raise Refused(f"start and stop cannot be a Decimal, because {attribute} sorts as text; declare it as a Decimal and deploy the class, or index an integer attribute")
         for found in page.get("actors", ()):
             yield found.get("actorId", ""), json.loads(found["indexValue"]), _encoding.decode(found["state"], network)
         if not page.get("nextPageToken"):

@@ -118,7 +118,7 @@ class Local(_client.Here):
             return self._read(request)
         if method == "Actors/Find":
             scheduler.catch_up()
-            return scheduler.indexes(request["class"]).find(request)
+            return scheduler.indexes(request["class"]).find(request, self.edition)
         if method == "Tasks/FindCalls":
             keyed = self._keyed.get(request["key"], {}).values()
             return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}

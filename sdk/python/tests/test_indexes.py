@@ -38,7 +38,7 @@ class AnyLanguage:
         self.assertEqual(search("due", start="", stop="2027-02", reverse=True, limit=2), ids[7:5:-1])
         self.assertEqual((search("due", start=2), search("due", stop="10"), search("due", start=2, stop="é")), (ids[3:5], ids[5:6], []))
         for side in ("start", "stop"):
-            self.assertRaisesRegex(Refused, "integer attribute", find_actors, CLASS, "due", **{side: decimal.Decimal(5)})
+            self.assertRaisesRegex(Refused, "integer attribute", list, find_actors(CLASS, "due", **{side: decimal.Decimal(5)}))
         self.assertEqual(list(find_actors(CLASS, "due", decimal.Decimal(10)))[0][0], ids[6])
         self.assertEqual(search("due", limit=0), [])
         self.assertEqual(list(find_actors(CLASS, "status", "paid")), [("list", {"status": "paid", "due": [1]})])
@@ -102,6 +102,22 @@ class Locally(AnyLanguage, unittest.TestCase):
             tags: list = dataclasses.field(default_factory=list)
 
         self.assertEqual(json.loads(Typed.__actor_settings__["index_defaults"]), {"day": "2027-01-02", "status": "open", "price": "1.50", "n": 0.5})
+
+    def test_declared_decimals_and_times_compare_by_value(self):
+        @actor(index=["price", "at"])
+        class Sale:
+            price: decimal.Decimal
+            at: datetime.datetime
+
+            def put(self, price: decimal.Decimal, at: datetime.datetime):
+                self.price, self.at = price, at
+
+        with testing.local(Sale, edition=3):
+            Actor(Sale, "a").put("9.5", "2027-01-01T12:00:00+05:00")
+            Actor(Sale, "b").put("10", "2027-01-01T08:00:00+00:00")
+            early = datetime.datetime(2027, 1, 1, tzinfo=datetime.timezone.utc)
+            for attribute, start, want in (("price", decimal.Decimal(2), "ab"), ("price", 10, "b"), ("price", "2", "a"), ("at", early, "ab"), ("at", "2027", "ba")):
+                self.assertEqual("".join(id for id, _ in find_actors(Sale, attribute, start=start)), want, start)
 
     def test_an_attribute_that_is_never_stored_is_refused(self):
         for index, text in (("_private", "public"), ("a.b", "top level"), ("total", "not stored"), (list("abcdefghi"), "limit 8")):

@@ -24,7 +24,9 @@ function asJSON(value: string): string {
 export function filterOf(condition: string): ActorFilter {
   const { attribute, operator, value } = parseCondition(condition);
   if (operator === "=") return { attribute, equals: asJSON(value) };
-  return operator.startsWith("<") ? { attribute, stop: asJSON(value), includeStop: operator === "<=" } : { attribute, start: asJSON(value), excludeStart: operator === ">" };
+  const range = operator.startsWith("<") ? { stop: asJSON(value), includeStop: operator === "<=" } : { start: asJSON(value), excludeStart: operator === ">" };
+  const isTime = /^\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[+-][\d:]+)$/.test(value);
+  return { attribute, ...range, ...(isTime && { byValue: true }) };
 }
 
 /** ActorFilterForm edits the condition in the URL. */

@@ -65,6 +65,7 @@ func newActorLs(c *cli.CLI) *cobra.Command {
 			}
 			class := resolveClass(cmd.Context(), net, args[0])
 			if where != nil {
+				cli.WarnAboutText(cmd.Context(), c, net, class, where)
 				return findActors(cmd.Context(), c, net, class, where)
 			}
 			return listActors(cmd.Context(), c, net, class)

@@ -23,6 +23,10 @@ func examineIndexes(ctx context.Context, net *client.Client) (findings []Finding
 			if index.Building {
 				findings = append(findings, Finding{"class " + class, Warn,
 					fmt.Sprintf("the index of %s is being built: %d of %d actors", index.Attribute, min(index.Progress, page.Total), page.Total), "wait; lookups fail until it is complete"})
+			} else if index.Problem != "" {
+				if !index.Undeclared {
+					findings = append(findings, Finding{"class " + class, Warn, index.Problem, "lookups fail until a worker can load every actor; correct the code or the state if this lasts"})
+				}
 			} else if ids := duplicates(ctx, net, class, index); len(ids) > 0 {
 				findings = append(findings, Finding{"class " + class, Warn,
 					fmt.Sprintf("these actors share values of the unique attribute %s: %s", index.Attribute, strings.Join(ids, ", ")), "give all but one of them another value with flowcli actor set"})

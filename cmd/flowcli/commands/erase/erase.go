@@ -73,6 +73,7 @@ func run(c *cli.CLI, cmd *cobra.Command, request *messages.EraseRequest, dryRun,
 	if err != nil {
 		return err
 	}
+	cli.WarnAboutText(cmd.Context(), c, net, request.Class, request.Where)
 	for i, id := range request.Ids {
 		if _, err = messages.ParseCallID(id); err != nil && view.IsShortID(id) {
 			request.Ids[i], err = net.Resolve(cmd.Context(), id)

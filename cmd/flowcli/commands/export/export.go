@@ -88,6 +88,7 @@ func exportLive(ctx context.Context, c *cli.CLI, request *messages.ExportDataReq
 	if err != nil {
 		return err
 	}
+	cli.WarnAboutText(ctx, c, net, request.Class, request.Where)
 	for i, id := range request.Ids {
 		if _, err = messages.ParseCallID(id); err != nil && view.IsShortID(id) {
 			request.Ids[i], err = net.Resolve(ctx, id)

@@ -56,7 +56,7 @@ func addAttribute(ctx *apply.Context, id keyed.ID, subject string, c *messages.S
 	if problem := checkState(ctx, joined); problem != "" {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "%s", problem)
 	}
-	saveState(ctx, id, actor.State{Tag: fmt.Sprint(replaced, additionMark, len(current)+1), Updated: ctx.Now, JSON: joined})
+	saveState(ctx, id, "", actor.State{Tag: fmt.Sprint(replaced, additionMark, len(current)+1), Updated: ctx.Now, JSON: joined})
 	touchActor(ctx, id)
 	if c.CreateId != "" {
 		replaceState(ctx, created, c.CreateState)

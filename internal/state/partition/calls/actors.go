@@ -41,8 +41,9 @@ func methodSocket(ctx *apply.Context, scope uint32, method string) (*socket.Sock
 	return k, ok && k.Stage == socket.Open && k.Class == scope
 }
 
-// saveState writes an actor's state and the changes of its maps, unless its class was removed.
-func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*messages.MapWrites) {
+// saveState writes an actor's state and the changes of its maps, unless its class was removed. commit
+// is the code of the method that writes them, or "".
+func saveState(ctx *apply.Context, id keyed.ID, commit string, state actor.State, writes ...*messages.MapWrites) {
 	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
 	if !ok {
 		return
@@ -52,7 +53,7 @@ func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*me
 		class.Save(ctx.Tx)
 	}
 	exchangeStateBlobs(ctx, id, state.JSON)
-	reindex(ctx, class, id, state.JSON)
+	reindex(ctx, class, id, state.JSON, commit)
 	if len(writes) > 0 && !class.HasMaps && hasStoredMaps(ctx) {
 		class.HasMaps = true
 		class.Save(ctx.Tx)
@@ -71,7 +72,7 @@ func deleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
 	dropExpiry(ctx, id)
 	if class, ok := actor.LoadClass(ctx.Tx, id.Scope); ok && actor.Exists(ctx.Tx, id) {
 		exchangeStateBlobs(ctx, id, nil)
-		reindex(ctx, class, id, nil)
+		reindex(ctx, class, id, nil, "")
 		deleteMaps(ctx, id)
 		deleteNotifications(ctx, id)
 		actor.Delete(ctx.Tx, id)
@@ -232,7 +233,7 @@ func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messa
 // replaceState writes a state that a client sent.
 func replaceState(ctx *apply.Context, id keyed.ID, state []byte) {
 	ctx.Partition.Order++ // makes the tag unique
-	saveState(ctx, id, actor.State{Tag: fmt.Sprintf("edit/%d/%d", ctx.Now, ctx.Partition.Order), Updated: ctx.Now, JSON: state})
+	saveState(ctx, id, "", actor.State{Tag: fmt.Sprintf("edit/%d/%d", ctx.Now, ctx.Partition.Order), Updated: ctx.Now, JSON: state})
 	touchActor(ctx, id)
 }
 
@@ -255,7 +256,7 @@ func RemoveClasses(ctx *apply.Context, processor string) {
 }
 
 func removeClass(ctx *apply.Context, class *actor.Class, processor, name string) {
-	replaceIndexes(ctx, class, nil)
+	replaceIndexes(ctx, class, processor, nil)
 	class.Delete(ctx.Tx, processor, name)
 	ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: timer.Seq(uint64(class.Scope))})
 	RulesChanged(ctx, class.Scope, nil)

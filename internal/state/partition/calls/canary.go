@@ -39,7 +39,7 @@ func isFirstAttempt(rec *call.Record) bool {
 func countIfCompared(ctx *apply.Context, k *socket.Socket, rec *call.Record, update func(f *messages.CanaryFunction, canary bool) bool) {
 	config := ctx.Processor(k.Config.Processor).Config
 	route := config.GetCanary()
-	if route.GetShare() == 0 || k.Config.Kind.Method() || route.Adds(k.Config.Function) || ctx.IsDraft(rec.Call) {
+	if route.GetShare() == 0 || k.Config.Kind.Method() || isIndexLoad(k) || route.Adds(k.Config.Function) || ctx.IsDraft(rec.Call) {
 		return
 	}
 	if canary := rec.Commit == route.Code.Commit; canary || rec.Commit == config.Commit {

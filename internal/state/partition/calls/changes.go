@@ -141,7 +141,7 @@ func commitChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) {
 		deleteActor(ctx, id, rec.Seq)
 	}
 	if len(c.State) > 0 {
-		saveState(ctx, id, actor.State{Tag: messages.StateTag(rec.ID(), rec.Attempt), Updated: ctx.Now,
+		saveState(ctx, id, rec.Commit, actor.State{Tag: messages.StateTag(rec.ID(), rec.Attempt), Updated: ctx.Now,
 			Affinity: rec.Affinity, Node: rec.Node, Slot: rec.Slot, JSON: c.State}, c.Maps...)
 	}
 	notify(ctx, id, c.Notifications)

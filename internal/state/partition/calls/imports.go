@@ -73,9 +73,9 @@ func ImportActors(ctx *apply.Context, c *messages.ImportActors) (*messages.Reply
 		}
 	}
 	watchEdit(ctx, c.Processor)
-	reply := new(messages.ImportResults)
+	reply, isUnique := new(messages.ImportResults), canExchange(ctx, class, c)
 	for _, a := range c.Actors {
-		reply.Results = append(reply.Results, importActor(ctx, keyed.ID{Scope: class.Scope, Name: a.ActorId}, a, c.ReplaceUntil))
+		reply.Results = append(reply.Results, importActor(ctx, keyed.ID{Scope: class.Scope, Name: a.ActorId}, a, c.ReplaceUntil, isUnique))
 	}
 	return &messages.Reply{Result: &messages.Reply_Imported{Imported: reply}}, nil
 }
@@ -128,7 +128,8 @@ func importProblem(ctx *apply.Context, a *messages.ActorData, staged *storedmap.
 	return checkState(ctx, a.State)
 }
 
-func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replaceUntil int64) *messages.ImportResult {
+// importActor writes one actor. isUnique means that its unique values have been checked.
+func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replaceUntil int64, isUnique bool) *messages.ImportResult {
 	if a.More {
 		s := storedmap.Staged{Head: fillMaps(ctx, a), Actor: id, Expires: ctx.Now + stagedFor.Microseconds()}
 		s.Save(ctx.Tx)
@@ -142,7 +143,7 @@ func importActor(ctx *apply.Context, id keyed.ID, a *messages.ActorData, replace
 	if isInUse(ctx.Tx, id) {
 		return &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_BUSY}
 	}
-	if len(a.State) > 0 {
+	if len(a.State) > 0 && !isUnique {
 		if taken := TakenAttribute(ctx.Tx, id, a.State); taken != "" {
 			return &messages.ImportResult{Outcome: messages.ImportOutcome_IMPORT_NOT_UNIQUE, Attribute: taken}
 		}

@@ -2,10 +2,10 @@ package calls
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
@@ -18,50 +18,42 @@ import (
 // stateBytesPerWork makes a build read fewer actors at a time if their states are large.
 const stateBytesPerWork = 4 << 10
 
-// reindex moves an actor's entries to the values of the state that is about to be written. That state
-// is nil for a deletion.
-func reindex(ctx *apply.Context, class *actor.Class, id keyed.ID, state []byte) {
-	indexes := class.Indexes(ctx.Tx)
-	if len(indexes) == 0 {
-		return
-	}
-	before, after := actor.IndexedValues(indexes, actor.Load(ctx.Tx, id).JSON), actor.IndexedValues(indexes, state)
-	for i, x := range indexes {
-		if bytes.Equal(before[i], after[i]) {
-			continue
-		}
-		if !x.Building || !plant.On(plant.StaleIndexEntry) {
-			actor.DeleteEntry(ctx.Tx, x.Number, actor.Entry{Value: indexkey.Encode(before[i]), Actor: id.Name})
-		}
-		actor.SetEntry(ctx.Tx, x.Number, actor.Entry{Value: indexkey.Encode(after[i]), Actor: id.Name})
-	}
-}
+// maxHolders limits the result of Holders.
+const maxHolders = 2 * messages.MaxIndexes
 
 // TakenAttribute returns a unique attribute for which a new state has the value of another actor, or "".
 // An actor may keep a value that it already has. The state must be a valid JSON object.
 func TakenAttribute(view kv.View, id keyed.ID, state []byte) string {
+	attribute, _ := Holders(view, id, state)
+	return attribute
+}
+
+// Holders is TakenAttribute, and also returns the actors that have any of the state's unique values.
+func Holders(view kv.View, id keyed.ID, state []byte) (attribute string, holders []string) {
 	class, ok := actor.LoadClass(view, id.Scope)
 	if !ok {
-		return ""
+		return "", nil
 	}
 	unique := slices.DeleteFunc(class.Indexes(view), func(x actor.Index) bool { return !x.Unique })
 	if len(unique) == 0 {
-		return ""
+		return "", nil
 	}
-	before := actor.IndexedValues(unique, actor.Load(view, id).JSON)
-	for i, after := range actor.IndexedValues(unique, state) {
+	before := actor.StoredValues(unique, actor.Load(view, id).JSON)
+	for i, after := range actor.StoredValues(unique, state) {
 		if bytes.Equal(before[i], after) {
 			continue
 		}
-		value := indexkey.Encode(after)
-		if !unique[i].MustBeUnique(value) || bytes.Equal(value, indexkey.Encode(before[i])) {
+		x, value := unique[i], indexkey.Encode(after)
+		if !x.MustBeUnique(value) || bytes.Equal(value, indexkey.Encode(x.Value(view, id.Name, before[i]))) {
 			continue
 		}
-		for range actor.Entries(view, unique[i].Number, actor.WithValue(value), false) {
-			return unique[i].Attribute
+		for e := range actor.Entries(view, x.Number, actor.WithValue(value), false) {
+			if attribute, holders = cmp.Or(attribute, x.Attribute), append(holders, e.Actor); len(holders) == maxHolders {
+				return attribute, holders
+			}
 		}
 	}
-	return ""
+	return attribute, holders
 }
 
 // notUnique describes a taken attribute. It omits the value and its holder, which the caller may not
@@ -82,28 +74,34 @@ func ConfigureIndexes(ctx *apply.Context, c *messages.ConfigureIndexes) *message
 	budget := apply.MaxWork
 	for _, name := range actor.ClassNames(ctx.Tx, c.Processor) {
 		class, _ := actor.FindClass(ctx.Tx, c.Processor, name)
-		for _, number := range replaceIndexes(ctx, class, byClass[name]) {
+		for _, number := range replaceIndexes(ctx, class, c.Processor, byClass[name]) {
 			// The first piece runs now, so that the index of a small class is never unavailable.
-			budget -= BuildIndex(ctx, timer.Timer{Target: timer.Seq(uint64(class.Scope)<<32 | uint64(number))}, budget)
+			budget -= BuildIndex(ctx, timer.Timer{Target: timer.Seq(indexTarget(class.Scope, number))}, budget)
 		}
 	}
+	ResumeIndexLoads(ctx, c.Processor)
 	return &messages.Reply{}
 }
 
-// replaceIndexes gives a class the declared indexes. It returns the numbers of those that must be built.
-func replaceIndexes(ctx *apply.Context, class *actor.Class, declared []*messages.DeclaredIndex) (added []uint32) {
+// replaceIndexes gives a class the declared indexes. It returns the numbers of those whose scan must start.
+func replaceIndexes(ctx *apply.Context, class *actor.Class, processor string, declared []*messages.DeclaredIndex) (added []uint32) {
 	old := class.Indexes(ctx.Tx)
 	indexes := make([]actor.Index, len(declared))
 	for i, d := range declared {
-		x := &indexes[i]
+		x, loader := &indexes[i], loaderOf(processor, d.Loader)
 		if at := slices.IndexFunc(old, func(o actor.Index) bool { return hasSameEntries(o, d) }); at >= 0 {
 			*x = old[at]
 			old = slices.Delete(old, at, at+1)
+			wasScanning := x.IsScanning()
+			if redeclare(ctx.Tx, x, d.ValueType, loader); x.IsScanning() && !wasScanning {
+				added = append(added, x.Number)
+			}
 		} else {
 			*x = actor.Index{Number: ctx.NewNumber(), Attribute: d.Attribute, Building: true}
 			added = append(added, x.Number)
 		}
 		x.Default, x.Unique, x.Undeclared = d.DefaultValue, d.Unique, d.Undeclared
+		x.ValueType, x.Loader = d.ValueType, loader
 	}
 	for _, x := range old {
 		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.DropIndex, Target: timer.Seq(uint64(x.Number))})
@@ -116,41 +114,84 @@ func hasSameEntries(x actor.Index, d *messages.DeclaredIndex) bool {
 	return x.Attribute == d.Attribute && bytes.Equal(indexkey.Encode([]byte(x.Default)), indexkey.Encode([]byte(d.DefaultValue)))
 }
 
-// BuildIndex adds the entries of up to budget actors, and sets a timer for the rest. It returns the work
-// that it did. Writes maintain the entries of all actors meanwhile, so the build never deletes one.
+func loaderOf(processor string, l *messages.IndexLoader) actor.Loader {
+	if l == nil {
+		return actor.Loader{}
+	}
+	return actor.Loader{Processor: processor, Commit: l.Commit, Method: l.Method, Sources: l.Sources, Constructed: l.Constructed, Initial: l.Initial}
+}
+
+// redeclare plans the scan that another type or loader needs. The index keeps its entries, so its values
+// stay unique. It also keeps serving lookups, unless the declaration shows that loaded values change.
+func redeclare(view kv.View, x *actor.Index, valueType string, l actor.Loader) {
+	old := x.Loader
+	hasLoaded := old.Exists() && x.HasMarks(view, actor.Loaded, actor.Loaded)
+	differs := !slices.Equal(old.Sources, l.Sources) || hasLoaded && (old.Initial != l.Initial || old.Constructed != l.Constructed)
+	if differs || old.Commit != l.Commit || old.Initial != l.Initial {
+		x.Call, x.RetryAt = 0, 0 // the result of an open call is ignored
+	}
+	if differs || x.ValueType != valueType || old.Constructed != l.Constructed || hasLoaded && old.Commit != l.Commit {
+		x.Rescanning, x.Restart = true, true
+		x.Building, x.Retyping = x.Building || differs, x.Retyping || x.ValueType != valueType
+	}
+}
+
+// indexTarget identifies an index in a timer.
+func indexTarget(scope, number uint32) uint64 { return uint64(scope)<<32 | uint64(number) }
+
+// findIndex returns the class of an indexTarget, its indexes, and the target among them. That is nil if the
+// index was dropped.
+func findIndex(view kv.View, target uint64) (*actor.Class, []actor.Index, *actor.Index) {
+	if class, ok := actor.LoadClass(view, uint32(target>>32)); ok {
+		indexes := class.Indexes(view)
+		if at := slices.IndexFunc(indexes, func(x actor.Index) bool { return x.Number == uint32(target) }); at >= 0 {
+			return class, indexes, &indexes[at]
+		}
+	}
+	return nil, nil, nil
+}
+
+// BuildIndex updates the entries of up to budget actors, and sets a timer for the rest. It returns the work
+// that it did. Writes maintain the entries of all actors meanwhile.
 func BuildIndex(ctx *apply.Context, t timer.Timer, budget int) int {
-	class, ok := actor.LoadClass(ctx.Tx, uint32(t.Number()>>32))
-	if !ok {
+	class, indexes, x := findIndex(ctx.Tx, t.Number())
+	if x == nil {
 		return 1
 	}
-	indexes := class.Indexes(ctx.Tx)
-	at := slices.IndexFunc(indexes, func(x actor.Index) bool { return x.Number == uint32(t.Number()) })
-	if at < 0 {
-		return 1 // it was dropped
+	if x.Restart {
+		x.Restart, x.Progress, t.Value = false, 0, nil
 	}
 	var after *string
 	if len(t.Value) > 0 { // the first byte distinguishes the empty ID from the start
 		name := string(t.Value[1:])
 		after = &name
 	}
-	x, work := &indexes[at], 0
-	var entries []actor.Entry
-	x.Building = false
+	type scanned struct {
+		id          keyed.ID
+		stored      []byte
+		needsLoader bool
+	}
+	var actors []scanned
+	work, more := 0, false
 	for id, state := range actor.In(ctx.Tx, class.Scope, after) {
-		if x.Building = work >= budget; x.Building {
+		if more = work >= budget; more {
 			break
 		}
-		entries = append(entries, actor.Entry{Value: indexkey.Encode(actor.IndexedValues(indexes[at:at+1], state.JSON)[0]), Actor: id.Name})
+		stored := x.Stored(state.JSON)
+		_, needed := x.Needs(state.JSON, stored)
+		actors = append(actors, scanned{id, bytes.Clone(stored), needed})
 		work += 1 + len(state.JSON)/stateBytesPerWork
 	}
-	for _, e := range entries {
-		actor.SetEntry(ctx.Tx, x.Number, e)
+	for _, a := range actors {
+		scanActor(ctx, *x, a.id, a.stored, a.needsLoader)
 	}
-	x.Progress += uint64(len(entries))
+	if x.Progress += uint64(len(actors)); !more {
+		x.Building, x.Rescanning, x.Retyping = false, false, false
+	}
 	class.SaveIndexes(ctx.Tx, indexes)
-	if x.Building {
-		if len(entries) > 0 {
-			t.Value = append([]byte{1}, entries[len(entries)-1].Actor...)
+	if more {
+		if len(actors) > 0 {
+			t.Value = append([]byte{1}, actors[len(actors)-1].id.Name...)
 		}
 		ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.BuildIndex, Target: t.Target, Value: t.Value})
 	}

@@ -143,6 +143,9 @@ func ActorState(view kv.View, rec *call.Record) []byte { return stateOf(view, re
 // addStored adds what earlier attempts have committed to a start.
 func addStored(view kv.View, start *messages.Start, rec *call.Record, state actor.State) {
 	addState(start, rec, state)
+	if start.Function == messages.IndexFunction {
+		addLoadRequest(view, start)
+	}
 	if rec.Appended {
 		start.Checkpoint = item.Checkpoint(view, rec.Seq)
 	}

@@ -28,6 +28,11 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 	if rec.MethodMissing {
 		SetStalled(ctx, k, rec, "")
 	}
+	if isIndexLoad(k) {
+		if loadEnded(ctx, rec, e.Result); e.Result != nil {
+			e.Result = []byte("null")
+		}
+	}
 	ctx.Leave(k, rec.State, rec.Size)
 	if rec.State == messages.CallState_QUEUED {
 		stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
@@ -82,7 +87,7 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		call.PutOutput(ctx.Tx, rec.Seq, e.Output)
 	}
 	values.AddNames(ctx, given)
-	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && len(rec.Asked) == 0 && !ctx.IsDraft(rec.Call) && !plant.On(plant.DeadLetterLost) {
+	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && len(rec.Asked) == 0 && !isIndexLoad(k) && !ctx.IsDraft(rec.Call) && !plant.On(plant.DeadLetterLost) {
 		retention.PutLetter(ctx, dead.Letter{At: ctx.Now, Kind: dead.Call, Seq: rec.Seq})
 	}
 	ctx.Settle(k)

@@ -182,6 +182,10 @@ class App:
         try:
             return self.functions[name]
         except KeyError:
+            if name == "?index":
+                from .index_values import index_function
+
+                return index_function(self)
             raise AttributeError("app %s has no task %s" % (self.target, name)) from None
 
 

@@ -92,7 +92,10 @@ class Module:
         try:
             return self.functions[name]
         except KeyError:
-            pass
+            if name == "?index":
+                from .index_values import index_function
+
+                return index_function(self)
         if in_context and "." in name:
             from .bundled._durable._stored_names import method_name
 

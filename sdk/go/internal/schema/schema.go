@@ -232,7 +232,7 @@ func Annotation(t reflect.Type) string {
 // Of returns a type's JSON Schema.
 func Of(t reflect.Type) map[string]any { return schemaOf(t, nil, false) }
 
-// OfStored is like Of, but also recognizes decimals.
+// OfStored is like Of, but also describes a decimal, bytes and the range of an integer.
 func OfStored(t reflect.Type) map[string]any { return schemaOf(t, nil, true) }
 
 // isDecimal reports whether a type is named Decimal, and is encoded as a string.
@@ -245,9 +245,9 @@ func isDecimal(t reflect.Type) (is bool) {
 	return err == nil && text[0] == '"'
 }
 
-func schemaOf(declared reflect.Type, outer []reflect.Type, decimals bool) map[string]any {
+func schemaOf(declared reflect.Type, outer []reflect.Type, stored bool) map[string]any {
 	t := Indirect(declared)
-	name, decimal := jsonType(t), decimals && isDecimal(t)
+	name, decimal := jsonType(t), stored && isDecimal(t)
 	if decimal {
 		name = "string"
 	}
@@ -260,14 +260,20 @@ func schemaOf(declared reflect.Type, outer []reflect.Type, decimals bool) map[st
 		s["format"] = "date-time"
 	case decimal:
 		s["format"] = "decimal"
+	case stored && name == "string" && t.Kind() == reflect.Slice && !isCustom(t):
+		s["contentEncoding"] = "base64"
+	case stored && name == "integer" && t.Kind() >= reflect.Uint:
+		s["minimum"], s["maximum"] = 0, ^uint64(0)>>(64-t.Bits())
+	case stored && name == "integer" && t.Bits() < 64:
+		s["minimum"], s["maximum"] = -1<<(t.Bits()-1), 1<<(t.Bits()-1)-1
 	case name == "array":
-		s["items"] = schemaOf(t.Elem(), outer, decimals)
+		s["items"] = schemaOf(t.Elem(), outer, stored)
 	case name == "object" && t.Kind() == reflect.Map:
-		s["additionalProperties"] = schemaOf(t.Elem(), outer, decimals)
+		s["additionalProperties"] = schemaOf(t.Elem(), outer, stored)
 	case name == "object":
 		properties := map[string]any{}
 		for _, f := range Fields(t) {
-			properties[f.Name] = schemaOf(f.Type, outer, decimals)
+			properties[f.Name] = schemaOf(f.Type, outer, stored)
 		}
 		s["properties"] = properties
 	}

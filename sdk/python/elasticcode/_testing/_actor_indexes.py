@@ -4,9 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping
+from datetime import datetime, timezone
 from decimal import Decimal
 from typing import Any
 
+from .._durable._stored_names import stored_name
+from .._values._declarations import state_of
+from .._values._schema import stored_schemas
+from .._values._types import parse_time
 from ..errors import NotFound, Refused
 from ._payloads import Json
 from ._sockets import Method
@@ -22,6 +27,17 @@ def _key(value: Any) -> tuple[Any, ...] | None:
     return (0, Decimal(repr(value) if isinstance(value, float) else value)) if isinstance(value, (int, float)) else None
 
 
+def _value_key(value_type: str, value: Any) -> tuple[Any, ...] | None:
+    """Is like _key, for a declared decimal or time."""
+    try:
+        if value_type == "time":
+            at = parse_time(datetime)(value)
+            return 0, at if at.tzinfo else at.replace(tzinfo=timezone.utc)
+        return None if not value_type or Decimal(str(value)).is_nan() else (0, Decimal(str(value)))
+    except (ArithmeticError, TypeError, ValueError):
+        return None
+
+
 class Indexes:
     """The indexes of one class."""
 
@@ -33,7 +49,12 @@ class Indexes:
         settings = vars(method.cls).get("__actor_settings__", {})
         index, self._unique = ([*filter(None, settings.get(setting, "").split(","))] for setting in ("index", "unique"))
         self._attributes, self._defaults = sorted({*index, *self._unique}), json.loads(settings.get("index_defaults", "{}"))
-        self._name, self._states = method.actor, states
+        self._name, self._states, self._cls = method.actor, states, method.cls
+
+    def _value_type(self, attribute: str) -> str:
+        schemas, _ = stored_schemas([declared for name, declared in state_of(self._cls).attributes.items() if stored_name(self._cls, name) == attribute])
+        formats = [choice.get("format") for schema in schemas for choice in schema.get("anyOf", [schema])]
+        return "decimal" if "decimal" in formats else "time" if "date-time" in formats else ""
 
     def _values(self, attribute: str) -> Iterator[tuple[str, Any]]:
         for (name, actor), state in list(self._states.items()):
@@ -49,22 +70,30 @@ class Indexes:
                 return {"type": "not_unique", "message": f"another actor already has this value of the unique attribute {attribute}"}
         return None
 
-    def find(self, request: Mapping[str, Any]) -> Json:
+    def find(self, request: Mapping[str, Any], edition: int) -> Json:
         """Returns the response of Actors/Find."""
         attribute, bounds = request["where"]["attribute"], {}
         if attribute not in self._attributes:
             raise Refused(f'the attribute "{attribute}" has no index; the class\'s indexes are: {", ".join(self._attributes) or "none"}')
-        for side in request["where"].keys() - {"attribute"}:
-            if (bound := _key(json.loads(request["where"][side]))) is None:
+        given = {side: json.loads(text) for side, text in request["where"].items() if side in ("equals", "start", "stop")}
+        value_type = self._value_type(attribute) if edition >= 2 else ""
+        has_text = "equals" in given or not request["where"].get("byValue") and any(isinstance(value, str) for value in given.values())
+        by_value = given and not has_text and all(_value_key(value_type, value) for value in given.values())
+
+        def key_of(value: Any) -> tuple[Any, ...] | None:
+            return _value_key(value_type, value) if by_value else _key(value)
+
+        for side in given:
+            if (bound := key_of(given[side])) is None:
                 raise Refused(f"cannot look up the value {request['where'][side]}: an index has only numbers, strings and booleans")
             bounds[side] = bound
-        entries = sorted(((key, actor, value) for actor, value in self._values(attribute) if (key := _key(value))), reverse=request["reverse"])
+        entries = sorted(((key, actor, value) for actor, value in self._values(attribute) if (key := key_of(value))), reverse=request["reverse"])
         entries = [entry for entry in entries if bounds.get("equals", entry[0]) == entry[0] and bounds.get("start", (0,))[:2] <= entry[0][:2] < bounds.get("stop", (2,))[:2]]
         entries = [entry for entry in entries if all(bound[0] == entry[0][0] for bound in bounds.values())]  # a bound matches only its own type
         if "pageToken" in request:
             last_value, last_actor = json.loads(request["pageToken"])
-            last = _key(last_value), last_actor
+            last = key_of(last_value), last_actor
             entries = [entry for entry in entries if (entry[:2] < last if request["reverse"] else entry[:2] > last)]
         page = entries[: request["rows"]]
         actors = [{"actorId": actor, "indexValue": json.dumps(value), "state": self._states[self._name, actor]} for _, actor, value in page]
-        return {"actors": actors, "nextPageToken": json.dumps([page[-1][2], page[-1][1]]) if len(page) < len(entries) else ""}
+        return {"actors": actors, "indexes": [{"valueType": value_type}], "nextPageToken": json.dumps([page[-1][2], page[-1][1]]) if len(page) < len(entries) else ""}

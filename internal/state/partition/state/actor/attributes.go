@@ -7,9 +7,23 @@ import (
 
 // IndexedValues returns, for each index, the JSON of its attribute in a state, or else its default. All
 // are nil if there is no state. The state must be a valid JSON object, which the results point into.
+func IndexedValues(indexes []Index, state []byte) [][]byte {
+	values := StoredValues(indexes, state)
+	for i := range values {
+		if values[i] == nil && len(state) > 0 {
+			values[i] = []byte(indexes[i].Default)
+		}
+	}
+	return values
+}
+
+// Stored is StoredValues for one index.
+func (x Index) Stored(state []byte) []byte { return StoredValues([]Index{x}, state)[0] }
+
+// StoredValues is IndexedValues with nil instead of the defaults.
 //
 // It runs in every commit of a class with indexes, so it decodes nothing and stops after the last match.
-func IndexedValues(indexes []Index, state []byte) [][]byte {
+func StoredValues(indexes []Index, state []byte) [][]byte {
 	values := make([][]byte, len(indexes))
 	if len(state) == 0 {
 		return values
@@ -30,11 +44,6 @@ func IndexedValues(indexes []Index, state []byte) [][]byte {
 			}
 		}
 		rest = rest[end:]
-	}
-	for i := range values {
-		if values[i] == nil {
-			values[i] = []byte(indexes[i].Default)
-		}
 	}
 	return values
 }

@@ -8,7 +8,7 @@
 //	A/d/ ID                       the number of delayed calls that are not reminders
 //	A/f/ ID                       Feed
 //	A/i/ scope(4)                 the class's list of Index
-//	A/j/ index(4) value actor     an Entry of an index; empty
+//	A/j/ index(4) value actor     an Entry of an index; empty, except for the note of a Mark
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
 //	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses

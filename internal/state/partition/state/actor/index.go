@@ -23,8 +23,66 @@ type Index struct {
 	Unique    bool
 
 	Undeclared bool   // the current code does not declare it
-	Building   bool   // some actors may lack their entry, but no entry is wrong
+	Building   bool   // some actors may lack their entry, so lookups fail
 	Progress   uint64 // the actors that the build has read
+
+	// The remaining fields exist from messages.LevelIndexValues on.
+	ValueType string // as in messages.IndexInfo
+	Loader    Loader
+	Call      uint64 // the position of the open call that loads actors, or 0
+	RetryAt   int64  // after a failure, when the next such call may start
+
+	Rescanning bool // some actors may have the entries of an earlier declaration
+	Retyping   bool // that declaration may have had another ValueType
+	Restart    bool // the declaration has changed during the scan
+}
+
+// IsScanning reports whether a timer is reading the class's actors for the index.
+func (x Index) IsScanning() bool { return x.Building || x.Rescanning }
+
+// The flags of a stored index.
+const (
+	flagBuilding = 1 << iota
+	flagExtended // it has the fields of messages.LevelIndexValues
+)
+
+func readIndex(r *codec.Reader) Index {
+	x := Index{Number: r.Uint32(), Attribute: r.Text(), Default: r.Text(), Unique: r.Flag(), Undeclared: r.Flag()}
+	flags := r.Uint()
+	if x.Building, x.Progress = flags&flagBuilding != 0, r.Uint(); flags&flagExtended == 0 {
+		return x
+	}
+	x.ValueType, x.Call, x.RetryAt = r.Text(), r.Uint(), r.Int()
+	x.Rescanning, x.Retyping, x.Restart = r.Flag(), r.Flag(), r.Flag()
+	x.Loader = Loader{Processor: r.Text(), Commit: r.Text(), Method: r.Text(), Initial: r.Text(), Constructed: r.Flag()}
+	for range r.Uint() {
+		x.Loader.Sources = append(x.Loader.Sources, r.Text())
+	}
+	return x
+}
+
+func (x Index) appendTo(b []byte) []byte {
+	var flags byte
+	if x.Building {
+		flags |= flagBuilding
+	}
+	if x.ValueType != "" || x.Loader.Exists() || x.Rescanning {
+		flags |= flagExtended
+	}
+	b = codec.Text(codec.Text(binary.BigEndian.AppendUint32(b, x.Number), x.Attribute), x.Default)
+	b = binary.AppendUvarint(append(codec.Flag(codec.Flag(b, x.Unique), x.Undeclared), flags), x.Progress)
+	if flags&flagExtended == 0 {
+		return b
+	}
+	l := x.Loader
+	b = binary.AppendVarint(binary.AppendUvarint(codec.Text(b, x.ValueType), x.Call), x.RetryAt)
+	b = codec.Flag(codec.Flag(codec.Flag(b, x.Rescanning), x.Retyping), x.Restart)
+	b = codec.Text(codec.Text(codec.Text(codec.Text(b, l.Processor), l.Commit), l.Method), l.Initial)
+	b = binary.AppendUvarint(codec.Flag(b, l.Constructed), uint64(len(l.Sources)))
+	for _, source := range l.Sources {
+		b = codec.Text(b, source)
+	}
+	return b
 }
 
 // Indexes returns the indexes of a class, sorted by attribute.
@@ -34,7 +92,7 @@ func (c *Class) Indexes(view kv.View) (all []Index) {
 	}
 	value, _ := view.Get(scoped(indexLists, c.Scope))
 	for r := (codec.Reader{What: "indexes of an actor class", Rest: value}); r.More(); {
-		all = append(all, Index{r.Uint32(), r.Text(), r.Text(), r.Flag(), r.Flag(), r.Flag(), r.Uint()})
+		all = append(all, readIndex(&r))
 	}
 	return all
 }
@@ -43,8 +101,7 @@ func (c *Class) Indexes(view kv.View) (all []Index) {
 func (c *Class) SaveIndexes(tx kv.Tx, all []Index) {
 	var b []byte
 	for _, x := range all {
-		b = codec.Text(codec.Text(binary.BigEndian.AppendUint32(b, x.Number), x.Attribute), x.Default)
-		b = binary.AppendUvarint(codec.Flag(codec.Flag(codec.Flag(b, x.Unique), x.Undeclared), x.Building), x.Progress)
+		b = x.appendTo(b)
 	}
 	if len(all) > 0 {
 		tx.Set(scoped(indexLists, c.Scope), b)

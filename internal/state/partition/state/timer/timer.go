@@ -79,6 +79,7 @@ const (
 
 	BuildIndex Kind = 45 // an index continues to be built; target: its class's scope(4) and its number(4), value: after which actor
 	DropIndex  Kind = 46 // a dropped index continues to be deleted; target: its number, value: from which entry
+	LoadIndex  Kind = 47 // an index starts a call that loads actors; target: as for BuildIndex
 
 	ResumeStalled Kind = 63 // stalled calls resume if their code has changed; target: from which position, and the processor's ID
 	MissingMethod Kind = 85 // the calls of a missing method stall or resume; target: their socket's number, and from which position
