@@ -54,10 +54,11 @@ func (k *checking) causes(class string, p problem) bool {
 
 // ignoredData returns the problems of an actor that only a comparison of declarations shows.
 func (e *examiner) ignoredData(class string, actor *messages.ActorInfo) (problems []problem) {
+	isPython := e.config.Code.Language == messages.Python // its probes find removed maps and typed members
 	for _, c := range e.losses[class] {
-		isStored := c.Kind == compare.IgnoredField && len(c.Path) > 1 && !e.classes[class].HasType(c.Path[0]) && hasMember([]byte(actor.State), c.Path)
-		for _, m := range actor.Maps { // checkMaps finds a removed map in Python
-			isStored = isStored || c.Kind == compare.IgnoredMap && m.Name == c.Path[0] && m.Entries > 0 && e.config.Code.Language != messages.Python
+		isStored := c.Kind == compare.IgnoredField && len(c.Path) > 1 && (!isPython || !e.classes[class].HasType(c.Path[0])) && hasMember([]byte(actor.State), c.Path)
+		for _, m := range actor.Maps {
+			isStored = isStored || c.Kind == compare.IgnoredMap && m.Name == c.Path[0] && m.Entries > 0 && !isPython
 			isStored = isStored || c.Kind == compare.IgnoredField && m.Name == c.Path[0] && m.Entries > 0
 		}
 		if isStored {
