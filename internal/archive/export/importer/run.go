@@ -135,6 +135,7 @@ func (r *run) write(ctx context.Context) error {
 		if err := r.endActor(ctx); err != nil {
 			return err
 		}
+		r.markConversions(l)
 		return r.startActor(ctx, l)
 	})
 	if err == nil {

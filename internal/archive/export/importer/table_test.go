@@ -98,6 +98,9 @@ func TestLinesThatDoNotFitAreImportedWithAWarning(t *testing.T) {
 		`{"cents":5,"total":"1"}`: "both cents and total",
 	} {
 		got, warnings, err := importWithSchema(t, row("1", `"state":`+state)+row("2", `"state":`+state), nil)
+		if state == `{"total":1.50}` { // it gets the marker of its conversion
+			state = `{"total":1.50,"cents":{"$flow.moved":"total"}}`
+		}
 		if err != nil || !slices.Equal(got, []string{"1" + state, "2" + state}) || !strings.Contains(warnings, want) || strings.Count(warnings, "\n") != min(len(want), 1) {
 			t.Errorf("%s: got %s with the warnings %q: %v", state, got, warnings, err)
 		}
