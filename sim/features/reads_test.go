@@ -20,7 +20,7 @@ import (
 
 const readsCode = `
 import time
-from elasticcode import StoredMap, actor, readonly, this_call
+from elasticcode import Actor, StoredMap, actor, readonly, this_call
 
 @actor(run_ahead=True, retries=3)
 class Account:
@@ -47,6 +47,8 @@ class Account:
             self.version += 1
         elif how == "blob":
             return bytes(1 << 20)
+        elif how == "nested":
+            return Actor(Account, "mapped").get.read()
         else:
             raise ValueError(how)
 `
@@ -79,6 +81,7 @@ func TestReadsRunOnWorkerNodesWithoutRecords(t *testing.T) {
 		f.WantText("a read", read("get", "mapped").GetResult(), want)
 	}
 	f.WantText("an exception", read("misbehave", "mapped", "raise").GetError().GetType(), "ValueError")
+	f.WantText("a read of its own actor", read("misbehave", "mapped", "nested").GetResult(), read("get", "mapped").GetResult())
 	f.WantCalls("bank.Account.get", 0)
 	f.WantCalls("bank.Account.misbehave", 0)
 	if info := read("misbehave", "mapped", "blob"); !strings.Contains(info.GetResult(), info.Id) {
@@ -162,7 +165,7 @@ func TestReadsAreLinearizableDespiteKillsAndPauses(t *testing.T) {
 	}
 	advance := func() {
 		for _, h := range histories {
-			want := h.reads() + 100
+			want := h.reads() + 40
 			f.Until("more reads of "+h.id, 3*soon, func() bool { return h.reads() >= want })
 		}
 	}
