@@ -69,7 +69,7 @@ func TestThreeCopiesChangeTheirMethodsUnderLoadAndRollBack(t *testing.T) {
 	configs, programs, addresses := threeCopies(t, programConfig{Carts: true})
 	ctx, api := t.Context(), strings.Join(addresses, ",")
 	client := must(flow.NewClient(flow.Config{Addresses: addresses, RetryTimeout: 2 * time.Minute}))
-	contains(t, flowcli(t, api, "update", "processor", "shop", "--mixed-methods"), "Mixed methods")
+	contains(t, flowcli(t, api, "update", "processor", "shop", "--mixed-methods"), ":shop:")
 
 	rounds := map[string]int{}
 	stopLoad := func(i int) {

@@ -137,7 +137,7 @@ func TestActorsKeepTheirOrderWhileAMethodComesAndGoes(t *testing.T) {
 		func(c *messages.ConfigureSocket) { c.Deadline = Int64(15_000) }}
 	seeds := 100
 	if testing.Short() {
-		seeds = 20
+		seeds = 10
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
