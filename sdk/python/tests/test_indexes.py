@@ -9,6 +9,7 @@ import json
 import shutil
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from deployment import Deployment
 
@@ -112,7 +113,7 @@ class Locally(AnyLanguage, unittest.TestCase):
             def put(self, price: decimal.Decimal, at: datetime.datetime):
                 self.price, self.at = price, at
 
-        with testing.local(Sale, edition=3):
+        with mock.patch.object(testing._project, "edition", lambda _: 3), testing.local(Sale):
             Actor(Sale, "a").put("9.5", "2027-01-01T12:00:00+05:00")
             Actor(Sale, "b").put("10", "2027-01-01T08:00:00+00:00")
             early = datetime.datetime(2027, 1, 1, tzinfo=datetime.timezone.utc)
