@@ -16,6 +16,10 @@ const asksInline = 16
 // Ask answers an event of a durable call, and creates the call that the reply completes. If a
 // transaction sent the ask, it receives a rejection.
 func Ask(ctx *apply.Context, m *messages.Ask) (*messages.Reply, *messages.Error) {
+	if id := messages.CallIDFrom(m.GetCall().GetId()); calls.IsForeign(ctx, id, m.Step) && calls.Known(ctx, id) {
+		reportAsk(ctx, m, calls.ReasonIDInUse)
+		return &messages.Reply{}, nil
+	}
 	reply, refusal := ask(ctx, m)
 	if refusal != nil && len(m.Answer.GetSender()) > 0 {
 		reportAsk(ctx, m, reasonOf(refusal))

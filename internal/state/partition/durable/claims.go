@@ -62,7 +62,11 @@ func (Journals) SettleOffer(ctx *apply.Context, l *slot.Slot, step *call.Record,
 			calls.Suspend(ctx, k, rec)
 		}
 		child, _ := h.Child(ctx.Tx, step.Step.Request)
-		h.AddInput(ctx.Tx, &messages.TurnInput{Time: c.Claim, Request: child.Request, State: step.State, Value: c.Result})
+		in := &messages.TurnInput{Time: c.Claim, Request: child.Request, State: step.State, Value: c.Result}
+		if ctx.Partition.Level >= messages.LevelDirectSteps {
+			in.Commit = step.Commit
+		}
+		h.AddInput(ctx.Tx, in)
 		h.EndChild(ctx.Tx, child, false)
 		h.Next = journal.Plan{Time: c.Claim, Through: h.Inputs, Claimed: true}
 		h.Save(ctx.Tx)

@@ -61,6 +61,7 @@ func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored
 			rec.Note(ctx.Now, call.Undelivered, stored.Event+": "+f.Message)
 		}
 	case asks:
+		id = calls.UnusedID(ctx, rec, id)
 		Journals{}.SendAnswer(ctx, rec, r, to, id, &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops})
 		h.AddChild(ctx.Tx, journal.Child{Request: r.Number, Turn: h.Turns + 1, ID: id})
 		stored.Call = id.Bytes()

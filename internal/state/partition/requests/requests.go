@@ -85,7 +85,10 @@ func SendCall(ctx *apply.Context, m *messages.SendCall) (*messages.Reply, *messa
 
 func deliver(ctx *apply.Context, m *messages.SendCall) {
 	id := messages.CallIDFrom(m.Call.Id)
-	if calls.Known(ctx, id) {
+	if isStep := m.Step.GetClosure() != nil; isStep && calls.KnownChild(ctx, messages.CallIDFrom(m.Call.Parent), id) || !isStep && calls.Known(ctx, id) {
+		if calls.IsForeign(ctx, id, m.Step) {
+			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
+		}
 		return
 	}
 	k, ok := ctx.Socket(m.Call.Socket)

@@ -159,6 +159,9 @@ func BeginStep(ctx *apply.Context, m *messages.BeginStep) (*messages.Reply, *mes
 func deliver(ctx *apply.Context, m *messages.BeginStep) {
 	id := messages.CallIDFrom(m.Call.Id)
 	if calls.Known(ctx, id) {
+		if calls.IsForeign(ctx, id, m.Step) {
+			failed(ctx, m, &messages.Failure{Type: messages.FailureInvalid, Message: calls.ReasonIDInUse})
+		}
 		return
 	}
 	k, ok := ctx.Socket(m.Call.Socket)
