@@ -6,6 +6,7 @@ import (
 	"io"
 	"runtime/debug"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -27,6 +28,7 @@ type applier struct {
 	waiters waiters
 	digests digests
 	witness witness
+	load    loadMeter
 	fail    func(error) // must not block
 	failed  func() error
 	news    func() // told that more is committed
@@ -65,7 +67,9 @@ func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	}
 	responses := make([]any, len(logs))
 	for i, l := range logs {
+		began := time.Now()
 		results, err := a.entry(l)
+		a.load.add(began, cost(l))
 		if err != nil {
 			responses[i] = err
 			continue

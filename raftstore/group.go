@@ -73,6 +73,7 @@ type Group struct {
 	beats     *heartbeats
 	reads     reads
 	room      room
+	copies    copies
 	cutting   sync.Mutex // held over a snapshot: raft has one setting for how much of the log stays
 
 	dropCache   func()

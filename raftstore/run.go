@@ -70,7 +70,7 @@ func (g *Group) startRaft() (err error) {
 	r := &run{layer: g.layer.lend(), stop: make(chan struct{})}
 	config := g.raftConfig()
 	trans := newTransport(r.layer, g.store.config, config.Logger, g.id, g.peers, g.beats, g.store.pulse, g.answerPoll)
-	trans.copying = g.logCopy
+	trans.copying = g.trackCopy
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("cannot start raft: %v", p)

@@ -91,22 +91,16 @@ func (s *snapshots) openStream() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if view == nil {
 		return nil, nil, fmt.Errorf("cannot snapshot %s: this node has no copy of the data", s.group.Name())
 	}
-	h, size, err := measure(view)
-	if err == nil {
+	h := head{record: view.at}
+	var err error
+	if h.configIndex, h.config, err = readMembers(view.members); err == nil {
 		err = s.connect(&h)
 	}
 	if err != nil {
 		view.close()
 		return nil, nil, err
 	}
-	r, w := io.Pipe()
-	out := &outgoing{PipeReader: r, done: make(chan struct{})}
-	go func() {
-		defer close(out.done)
-		defer view.close()
-		w.CloseWithError(readable(func() error { return writeStream(w, h, view) }))
-	}()
-	return meta(ownID, h.applied, h.term, h.configIndex, h.config, size), out, nil
+	return meta(ownID, h.applied, h.term, h.configIndex, h.config, 0), &outgoing{h, view}, nil // the transport sets the size
 }
 
 // connect sees to it that the log goes on from where a peer will stand. Earlier releases
@@ -125,15 +119,6 @@ func (s *snapshots) connect(h *head) error {
 	return err
 }
 
-func measure(v *view) (h head, size int64, err error) {
-	h.record = v.at
-	if h.configIndex, h.config, err = readMembers(v.members); err != nil {
-		return h, 0, err
-	}
-	err = readable(func() error { size = streamSize(h, v); return nil })
-	return h, size, err
-}
-
 // readable turns a view's panic into an error.
 func readable(f func() error) (err error) {
 	defer func() {
@@ -146,18 +131,6 @@ func readable(f func() error) (err error) {
 		}
 	}()
 	return f()
-}
-
-// outgoing ends the goroutine that writes it when it is closed.
-type outgoing struct {
-	*io.PipeReader
-	done chan struct{}
-}
-
-func (o *outgoing) Close() error {
-	err := o.PipeReader.Close()
-	<-o.done
-	return err
 }
 
 // Create begins a snapshot: one of this replica's state, or one from a peer.

@@ -200,12 +200,20 @@ func TestInstallationNeverMovesTheMarkerBack(t *testing.T) {
 
 // sendSnapshot reads the snapshot that a peer would receive, and returns its index.
 func sendSnapshot(g *Group) (uint64, error) {
-	described, from, err := g.snapshots.Open(ownID)
+	_, from, err := g.snapshots.Open(ownID)
 	if err != nil {
 		return 0, err
 	}
 	defer from.Close()
-	h, err := verifyStream(io.LimitReader(from, described.Size))
+	var stream bytes.Buffer
+	size, err := from.(copySource).size()
+	if err == nil {
+		err = from.(copySource).write(&stream)
+	}
+	if err != nil {
+		return 0, err
+	}
+	h, err := verifyStream(io.LimitReader(&stream, size))
 	return h.applied, err
 }
 

@@ -3,10 +3,13 @@ package raftstore
 import (
 	"context"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // Every replica keeps the log entries that another member lacks, while they cost less to send than
@@ -36,10 +39,11 @@ type truncation struct {
 // planTruncation returns nil if the state is so small that a snapshot is cheaper than a longer log.
 func (g *Group) planTruncation() *truncation {
 	limit := g.logLimit()
-	if limit <= g.store.config.TrailingBytes {
+	if limit <= g.store.config.TrailingBytes && !g.copies.any() {
 		return nil
 	}
-	slowest := g.slowestMember()
+	applied := g.positions()
+	slowest := slices.Min(append(slices.Collect(maps.Values(applied)), g.Applied()))
 	first, last, err := g.guard.bounds()
 	if err != nil || last == 0 {
 		return nil // the snapshot reports the error
@@ -47,7 +51,11 @@ func (g *Group) planTruncation() *truncation {
 	// The files also cover entries from before a restart, but a file of bbolt never shrinks.
 	entryBytes := max(1, directoryBytes(g.dir)/int64(last-first+1))
 	fitting := max(uint64(limit/entryBytes), g.guard.sizes.entries(limit))
-	return &truncation{keep: max(slowest, last-min(last, fitting)), step: uint64(max(1, truncateBytes/entryBytes))}
+	keep := max(slowest, last-min(last, fitting))
+	if needed := g.copies.keep(keep, applied); needed < keep && needed+1 >= first && g.copyCapacity() > 0 {
+		keep = needed
+	}
+	return &truncation{keep: keep, step: uint64(max(1, truncateBytes/entryBytes))}
 }
 
 // logLimit returns how many bytes of log the replica may keep for other members.
@@ -64,9 +72,12 @@ func (g *Group) logLimit() int64 {
 	return int64(limit)
 }
 
-// slowestMember returns the lowest applied index of all members. A member that does not respond may
-// lack every entry.
-func (g *Group) slowestMember() uint64 {
+// positions returns the applied index of each other member. It is 0 for a member that does not respond,
+// which may lack every entry.
+func (g *Group) positions() map[messages.NodeID]uint64 {
+	if g.store.parts.Applied == nil {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), positionTimeout)
 	defer cancel()
 	others := slices.DeleteFunc(g.Members(), func(m Member) bool { return m.Node == g.store.config.Node })
@@ -76,7 +87,11 @@ func (g *Group) slowestMember() uint64 {
 		requests.Go(func() { applied[i] = g.store.parts.Applied(ctx, m.Node, Replica{g.id, m.Incarnation}) })
 	}
 	requests.Wait()
-	return slices.Min(append(applied, g.Applied()))
+	byNode := map[messages.NodeID]uint64{}
+	for i, m := range others {
+		byNode[m.Node] = applied[i]
+	}
+	return byNode
 }
 
 // directoryBytes returns the size of the files below a directory. It skips those that it cannot read.

@@ -1,7 +1,6 @@
 package raftstore
 
 import (
-	"errors"
 	"io"
 	"sync"
 	"time"
@@ -35,7 +34,7 @@ type transport struct {
 	once     sync.Once
 	done     sync.WaitGroup
 
-	copying func(to messages.NodeID, bytes int64) (installed func()) // can be nil
+	copying func(to messages.NodeID, index uint64) (end func(bytes int64, installed bool)) // can be nil
 }
 
 // maxQuiet is how often a follower hears from the pipeline, in heartbeat time-outs.
@@ -199,21 +198,10 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 	}
 	defer c.conn.Close()
 	if t.copying != nil {
-		installed := t.copying(messages.NodeID(to), req.Size)
-		defer func() {
-			if resp.Success {
-				installed()
-			}
-		}()
+		end := t.copying(messages.NodeID(to), req.LastLogIndex)
+		defer func() { end(req.Size, resp.Success) }()
 	}
-	c.conn.SetDeadline(time.Now().Add(t.timeoutFor(req.Size)))
-	if err := c.stream.WriteRequest(req); err != nil {
-		return err
-	}
-	if n, err := io.Copy(c.conn, data); err != nil || n != req.Size {
-		return errors.Join(err, errors.New("cannot send the whole Raft snapshot to the other node"))
-	}
-	return c.stream.ReadAnswer(resp)
+	return t.sendCopy(c, req, resp, data.(copySource))
 }
 
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {

@@ -124,8 +124,12 @@ func (s *Stream) fill(parts []part) error {
 	return nil
 }
 
-// Snapshot is the snapshot that comes behind a request to install one.
+// Snapshot is the snapshot that comes behind a request to install one. It accepts a request for chunks.
 func (s *Stream) Snapshot(c *raft.InstallSnapshotRequest) io.Reader {
+	if c.Size == Chunked {
+		c.Size = 0 // until the last chunk
+		return &chunkReader{in: s.in, request: c, err: s.WriteAnswer(nil, nil)}
+	}
 	return io.LimitReader(s.in, c.Size)
 }
 

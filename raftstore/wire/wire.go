@@ -22,7 +22,7 @@ const (
 	kindAppend   byte = 1
 	kindVote     byte = 2
 	kindPreVote  byte = 3
-	kindSnapshot byte = 4 // the snapshot comes behind, as many bytes as the request says
+	kindSnapshot byte = 4 // the snapshot comes behind, as many bytes as the request says; see also Chunked
 	kindTimeout  byte = 5
 )
 
@@ -91,7 +91,7 @@ func readRequest(b []byte) (command any, behind []part, err error) {
 		c.SnapshotVersion = raft.SnapshotVersion(r.number())
 		r.numbers(&c.Term, &c.LastLogIndex, &c.LastLogTerm, &c.ConfigurationIndex)
 		c.Size = int64(r.number())
-		if c.Size < 0 {
+		if c.Size < Chunked {
 			r.bad = true
 		}
 		command = c

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package raftstore
+
+func maxCopyLogBytes() int64 { return maxKeptBytes }
