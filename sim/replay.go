@@ -39,12 +39,12 @@ type done struct {
 	result  messages.Result
 }
 
-// machineOf is the state machine of a group.
+// machineOf is the state machine of a group. It has no cache, so a replica with a stale one differs from it.
 func machineOf(group messages.GroupID) raftstore.Machine {
 	if group == messages.Meta {
 		return raftstore.OneByOne(model.Machine{Supports: messages.FeatureLevel}.Apply)
 	}
-	return &partition.Machine{Group: group, Supports: messages.FeatureLevel}
+	return &partition.Machine{Group: group, Supports: messages.FeatureLevel, Uncached: true}
 }
 
 // hashes are those that replicas told of a group, by what they are of and index.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/offer"
 	"github.com/elasticcode/flow/sim/standin"
+	"github.com/elasticcode/flow/sim/twin"
 )
 
 var firstSeed = flag.Uint64("first", 0, "seed of the first episode")
@@ -192,6 +194,11 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 	if err != nil {
 		w.t.Fatalf("seed %d: %T: %v", w.seed, m, err)
 	}
+	uncached := kv.NewOverlay(p.state)
+	expected, err := machineOf(p.group).ApplyEntry(uncached, p.index, w.now, []messages.Command{c})
+	if err != nil || !sameWrites(over, uncached) || !bytes.Equal(twin.EncodeResults(results), twin.EncodeResults(expected)) {
+		w.t.Fatalf("seed %d: %s", w.seed, &Violation{promiseReplay, w.now*1000 - epoch, fmt.Sprintf("%T differs on a replica without the cache (error: %v)", m, err)})
+	}
 	p.state.Commit(over)
 	p.done = append(p.done, done{w.now*1000 - epoch, w.now, m, results[0]})
 	if v := p.sound(p.index, w.now*1000-epoch); v != nil {
@@ -218,6 +225,12 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 		}
 	}
 	return results[0].Reply
+}
+
+func sameWrites(a, b *kv.Overlay) bool {
+	return slices.EqualFunc(slices.Collect(a.Writes()), slices.Collect(b.Writes()), func(x, y kv.Write) bool {
+		return x.Delete == y.Delete && bytes.Equal(x.Key, y.Key) && bytes.Equal(x.Value, y.Value)
+	})
 }
 
 func (w *statefulWalk) count(what string, happened bool) {

@@ -224,6 +224,7 @@ func mutations() []mutation {
 		{bug: plant.MapReadIgnoresTag, pkg: "sim", test: statefulWalk},
 		{bug: plant.TagIsCounter, pkg: "sim", test: statefulWalk},
 		{bug: plant.ReservedNumberReused, pkg: "sim", test: statefulWalk},
+		{bug: plant.StaleHead, pkg: "sim", test: statefulWalk},
 		{bug: plant.ClaimIgnoresCancel, pkg: "sim", test: statefulWalk},
 		{bug: plant.PermitFreedOnSuspend, pkg: "sim", test: statefulWalk},
 		{bug: plant.LimitPlaceLeaks, pkg: "sim", test: "TestSharedLimitsHoldUnderFaults"},

@@ -31,6 +31,13 @@ func (w *watched) Set(key, value []byte) {
 	w.Tx.Set(key, value)
 }
 
+// Prefetch implements kv.Prefetcher.
+func (w *watched) Prefetch(key []byte) {
+	if p, ok := w.Tx.(kv.Prefetcher); ok {
+		p.Prefetch(key)
+	}
+}
+
 // KickIfPosted wakes a group's courier when there is something to carry.
 func (r *Replica) KickIfPosted(results []messages.Result) {
 	for _, result := range results {

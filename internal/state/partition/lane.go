@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/messages"
@@ -12,9 +14,16 @@ func enqueueLane(ctx *apply.Context, lane *messages.EnqueueLane) (all messages.R
 		return messages.Refused(refusal), nil
 	}
 	replies := make([]*messages.Reply, 0, len(lane.Items))
-	for _, item := range lane.Items {
-		c := messages.Command{Type: messages.CommandType(item.Type), Body: item.Command}
-		r, err := applyItem(ctx, c)
+	items := make([]messages.Command, len(lane.Items))
+	for i, item := range lane.Items {
+		items[i] = messages.Command{Type: messages.CommandType(item.Type), Body: item.Command}
+	}
+	decoded, undecodable := decodeAhead(ctx, items)
+	for i, c := range items {
+		if i == len(decoded) {
+			return all, undecodable
+		}
+		r, err := applyItem(ctx, decoded[i])
 		if err != nil {
 			return all, err
 		}
@@ -29,12 +38,7 @@ func enqueueLane(ctx *apply.Context, lane *messages.EnqueueLane) (all messages.R
 
 // applyItem applies one item. It follows a redirect to the alternate ID itself, because the item
 // would lose its position if the API sent it again.
-func applyItem(ctx *apply.Context, c messages.Command) (r messages.Result, err error) {
-	command, err := c.DecodeAfter(ctx.Previous)
-	if err != nil {
-		return r, err
-	}
-	ctx.Previous = command
+func applyItem(ctx *apply.Context, command proto.Message) (r messages.Result, err error) {
 	if r, err = applyOne(ctx, command); err == nil && messages.FollowRedirect(command, r.Reply.GetError().Err()) {
 		return applyOne(ctx, command)
 	}

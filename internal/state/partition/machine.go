@@ -35,6 +35,7 @@ import (
 type Machine struct {
 	Group    messages.GroupID
 	Supports uint32 // feature levels up to this one
+	Uncached bool   // cache nothing; the simulator compares other replicas with such a machine
 	recent   apply.Recent
 	next     uint64 // index of the entry for which things stay loaded
 }
@@ -71,28 +72,30 @@ func (m *Machine) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messa
 	if index != m.next { // the state may have been replaced by a snapshot
 		m.recent.Entities = apply.Entities{}
 	}
+	if m.Uncached {
+		m.recent = apply.Recent{Uncached: true}
+	}
 	m.next = index + 1
 	ctx := apply.New(tx, m.Group, now, &m.recent, gates.Deliver)
 	ctx.Supports, ctx.Send, ctx.Journals = m.Supports, requests.Send, durable.Journals{}
 	results = make([]messages.Result, 0, len(commands))
-	for _, c := range commands {
+	decoded, undecodable := decodeAhead(ctx, commands)
+	for _, c := range decoded {
 		r, err := applyCommand(ctx, c)
 		if err != nil {
 			return results, err
 		}
 		results = append(results, r)
 	}
+	if undecodable != nil {
+		return results, undecodable
+	}
 	ctx.Save()
 	return results, nil
 }
 
 // applyCommand applies one command of the entry.
-func applyCommand(ctx *apply.Context, c messages.Command) (r messages.Result, err error) {
-	command, err := c.DecodeAfter(ctx.Previous)
-	if err != nil {
-		return r, err
-	}
-	ctx.Previous = command
+func applyCommand(ctx *apply.Context, command proto.Message) (r messages.Result, err error) {
 	switch m := command.(type) {
 	case *messages.Deliver:
 		return deliver(ctx, m)

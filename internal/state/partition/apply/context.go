@@ -32,6 +32,7 @@ type Recent struct {
 	processors processor.Configs
 	Entities   Entities
 	row        call.Row // empty; kept to reuse its memory
+	Uncached   bool     // every read goes to the store
 }
 
 // Context is shared by the commands of one log entry. Sockets, processors and slots are loaded
@@ -52,6 +53,8 @@ type Context struct {
 	Send     func(ctx *Context, parent *call.Record, r *messages.Request, id messages.CallID, step *messages.Step)
 	Journals Journals
 
+	Prefetcher kv.Prefetcher // nil if the store has none
+
 	Supports  uint32 // highest supported feature level
 	Recent    *Recent
 	Partition Partition
@@ -68,6 +71,7 @@ type Context struct {
 	Copied    uint64                 // bytes of the journals that reruns have read so far
 	LastBlock *call.Block            // block of the latest leased call, which usually has the next one too
 	Wall      int64                  // in a Tick, the leader's system clock; otherwise 0
+	Cancels   bool                   // a turn has cancelled a child, which may be a step that must not start first
 	Same      bool                   // nothing was changed
 	Effects   []proto.Message
 	Ends      []endCount      // calls that the command ended
@@ -83,6 +87,13 @@ func Fail(format string, args ...any) { codec.Fail(format, args...) }
 func New(tx kv.Tx, group messages.GroupID, now int64, recent *Recent, receivePlug func(*Context, *messages.Arrive)) *Context {
 	ctx := &Context{Tx: tx, Group: group, Now: now, Recent: recent, ReceivePlug: receivePlug, Partition: LoadPartition(tx), Entities: recent.Entities, Coalesced: Coalesced{Row: recent.row}}
 	recent.Entities = Entities{} // restored by Save, so that a failed entry leaves nothing cached
+	if !recent.Uncached {
+		if ctx.active == nil {
+			ctx.active = new(cache.Active)
+		}
+		ctx.active.Tx, ctx.Tx = tx, ctx.active
+		ctx.Prefetcher, _ = tx.(kv.Prefetcher)
+	}
 	return ctx
 }
 
@@ -95,7 +106,7 @@ func (ctx *Context) Begin() {
 	ctx.LimitKeys.begin()
 	ctx.Ready, ctx.Leased, ctx.Same, ctx.Effects, ctx.Ends = ctx.Ready[:0], 0, false, nil, ctx.Ends[:0]
 	ctx.Workflows, ctx.reviews, ctx.later, ctx.Stopped, ctx.Copied = nil, nil, nil, 0, 0
-	ctx.Wall = 0
+	ctx.Wall, ctx.Cancels = 0, false
 }
 
 // Unchanged finishes a command that changed nothing.

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/limit"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
@@ -44,6 +45,7 @@ type Entities struct {
 	Slots      entityCache[slot.Name, *slot.Slot]
 	Limits     entityCache[limit.ID, *limit.Limit]
 	LimitKeys  entityCache[limit.KeyID, *limit.Key]
+	active     *cache.Active // discarded together with the others
 }
 
 // Socket returns a socket by its id.

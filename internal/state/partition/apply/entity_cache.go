@@ -56,6 +56,14 @@ func (l *entityCache[K, V]) get(key K) (value V, ok bool) {
 	return i.Value, true
 }
 
+// Peek returns a value that is already loaded. The caller must not change it.
+func (l *entityCache[K, V]) Peek(key K) (value V, ok bool) {
+	if i := l.find(key); i != nil {
+		return i.Value, true
+	}
+	return value, false
+}
+
 func (l *entityCache[K, V]) find(key K) *item[K, V] {
 	if l.byKey != nil {
 		return l.byKey[key]

@@ -168,6 +168,9 @@ func Accept(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *message
 		wait.Block(ctx.Tx, messages.CallIDFrom(e.Parent), id)
 	}
 	rec.Note(ctx.Now, call.Received, "")
+	if k.Config.Kind.Durable() {
+		cacheNew(ctx, rec.Seq)
+	}
 	call.Remember(ctx.Tx, id, rec.Seq)
 	call.PutArguments(ctx.Tx, rec.Seq, e.Arguments)
 	refs := e.Arguments.References()

@@ -55,7 +55,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	}
 	cached := rec // the call whose coroutine a worker may have
 	if rec.Kind.IsStep() {
-		if parent, _, ok := ParentOfStep(ctx.Tx, rec); ok && rec.Attempt == 0 {
+		if parent, _, ok := PeekParent(ctx, rec); ok && rec.Attempt == 0 {
 			cached, affinity = parent, stepSlot(ctx.Tx, p, parent, alone)
 		}
 	}

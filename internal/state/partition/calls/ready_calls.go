@@ -49,7 +49,9 @@ func leaseWoken(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 
 // leaseKeyed leases the first call of a socket's ready queue.
 func leaseKeyed(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
-	rec := Load(ctx, k.Ready.First(ctx.Tx, ready.Keyed(k.Number)))
+	first := k.Ready.First(ctx.Tx, ready.Keyed(k.Number))
+	prefetchQueued(ctx, k)
+	rec := Load(ctx, first)
 	if limitOf(ctx, k, rec) != nil { // the socket got the limit after the call had arrived
 		ctx.Leased++
 		moveQueued(ctx, k, rec)

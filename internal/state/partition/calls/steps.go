@@ -28,6 +28,50 @@ func ParentOfStep(view kv.View, step *call.Record) (*call.Record, *journal.Head,
 	return call.At(view, place), h, true
 }
 
+// PeekParent is like ParentOfStep, but the caller must neither change nor keep the results.
+func PeekParent(ctx *apply.Context, step *call.Record) (*call.Record, *journal.Head, bool) {
+	if ctx.Recent.Uncached {
+		return ParentOfStep(ctx.Tx, step)
+	}
+	h, ok := openRound(ctx.Tx, step)
+	if !ok {
+		return nil, nil, false
+	}
+	parent, ok := ctx.Recent.Calls.Peek(ctx.Tx, h.Seq)
+	if !ok {
+		apply.Fail("call %d has no record", h.Seq)
+	}
+	return parent, h, true
+}
+
+// openRound returns the read-only head of a step's parent, unless the step's round is over.
+func openRound(view kv.View, step *call.Record) (*journal.Head, bool) {
+	place, ok := call.Find(view, messages.CallIDFrom(step.Parent))
+	if !ok {
+		return nil, false
+	}
+	h, ok := journal.Peek(view, place.Seq)
+	return h, ok && !h.Over && h.Number == step.Step.Round
+}
+
+// StartStep leases a new step without queueing it, and reports whether it did. It leaves the step to
+// Dispatch if another call could use the credit, or if anything could still prevent the start.
+func StartStep(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
+	if !k.Config.Kind.IsStep() || ctx.Partition.Level < messages.LevelDirectSteps {
+		return false
+	}
+	p := ctx.Processor(k.Config.Processor)
+	rec.Kind = k.Config.Kind // the version depends on it
+	if !takesAtOnce(ctx, k, p) || len(p.Limits.Ready) > 0 || LimitName(k, rec) != "" || queueVersion(ctx.Tx, p, k, rec) != "" ||
+		ctx.Cancels || ctx.Leased >= apply.MaxLeases || ctx.HasOverdue() {
+		return false
+	}
+	classify(ctx, k, rec)
+	lease(ctx, p, k, rec, new(messages.Arguments))
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	return true
+}
+
 // stepSlot returns the index plus 1 of the preferred slot for a step. That is the slot of the parent's last
 // turn. If that slot is busy, it is an idle slot of the same node, which may share the parent's process.
 func stepSlot(view kv.View, p *processor.Processor, parent *call.Record, alone bool) (affinity uint32) {

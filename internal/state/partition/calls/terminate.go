@@ -82,6 +82,9 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		call.PutResult(ctx.Tx, rec, result)
 	}
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	if rec.Kind.Durable() {
+		evictEnded(ctx, rec)
+	}
 	sinks.Ended(ctx, k, rec, e.Result, e.Output)
 	if rec.HasOutput {
 		call.PutOutput(ctx.Tx, rec.Seq, e.Output)

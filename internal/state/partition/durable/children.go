@@ -23,6 +23,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		Line: call.Cut(r.Line, maxText), Awaited: r.Awaited, Of: r.Of, Name: call.Cut(r.Name, maxText)}
 	if r.Kind == messages.RequestKind_REQUEST_CANCEL {
 		if child, open := h.Child(ctx.Tx, r.Of); open {
+			ctx.Cancels = true
 			ctx.Later(func() { calls.CancelID(ctx, child.ID, "the parent cancelled the call", false) })
 		}
 		return stored

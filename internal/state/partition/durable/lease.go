@@ -34,6 +34,7 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 		served = rec.Commit // the slot's
 	}
 	if rec.Kind.Durable() {
+		call.CachePlace(ctx.Tx, rec)
 		h := prepare(ctx, p, rec, start.Code)
 		if !messages.CanPrepare(served, h.Commit()) {
 			moveTo(ctx, p, rec, h, served)
@@ -51,7 +52,7 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 		}
 		commit = h.Commit()
 	} else if rec.Kind.IsStep() {
-		parent, h, open := calls.ParentOfStep(ctx.Tx, rec)
+		parent, h, open := calls.PeekParent(ctx, rec)
 		commit = addStep(ctx.Tx, rec, parent, h, start, served, warm)
 		if open && start.Turn != nil && isReserved(parent, rec) && commit == p.Config.Commit && isQuiet(ctx, parent, h) {
 			start.Turn.Step.Offer = calls.TurnOffer(ctx, p, parent, h.Inputs+1)

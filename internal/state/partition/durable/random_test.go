@@ -157,7 +157,7 @@ func (n *network) do(g messages.GroupID, m proto.Message) *messages.Reply {
 	over, twin := kv.NewOverlay(r.state), kv.NewOverlay(r.twin)
 	result, err := r.machine.Apply(over, r.index, n.now, c)
 	if err == nil {
-		_, err = (&partition.Machine{Group: g, Supports: messages.FeatureLevel}).Apply(twin, r.index, n.now, c)
+		_, err = (&partition.Machine{Group: g, Supports: messages.FeatureLevel, Uncached: true}).Apply(twin, r.index, n.now, c)
 	}
 	if _, delivery := m.(*messages.Deliver); err == nil && result.Reply.Error != nil && over.Len() > 0 && !delivery {
 		err = fmt.Errorf("rejected, but wrote %d keys", over.Len())

@@ -8,14 +8,6 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-const day = 24 * 3600 * Second
-
-func worldAt(t testing.TB, level uint32) world {
-	w := newWorld(t)
-	w.Do(&messages.SetFeatureLevel{Level: level})
-	return w
-}
-
 // A failed child is retained for 30 days, but its finished parent for only 7.
 func TestReusedKeyRunsItsChildrenAgain(t *testing.T) {
 	for _, request := range []*messages.Request{step(1, "a"), submit(1, "A")} {

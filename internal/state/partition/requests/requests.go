@@ -98,7 +98,9 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	}
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
-	calls.Wait(ctx, k, rec)
+	if !calls.StartStep(ctx, k, rec) {
+		calls.Wait(ctx, k, rec)
+	}
 }
 
 // fail reports a call that cannot be created to its durable parent, or makes it a dead letter.

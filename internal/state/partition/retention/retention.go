@@ -273,7 +273,10 @@ func dropCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, block *cal
 	ctx.Leave(k, rec.State, rec.Size)
 	k.RetainedBytes -= rec.RetainedBytes
 	k.Ended.Drop(ctx.Tx, stateindex.Of(rec.State), rec.Seq)
-	if run := messages.CallIDFrom(rec.Tracking); run != rec.ID() {
+	if run := messages.CallIDFrom(rec.Tracking); rec.IsBareStep() && ctx.Partition.Level >= messages.LevelDirectSteps {
+		seqrange.Drop(ctx.Tx, stateindex.Run(run), rec.Seq)
+		rec.NoArguments = true
+	} else if run != rec.ID() {
 		leaveRun(ctx, run, rec.Seq)
 	}
 	if !plant.On(plant.TagOutlivesCall) {

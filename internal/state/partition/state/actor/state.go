@@ -28,6 +28,13 @@ func Load(view kv.View, id keyed.ID) State {
 	return decode(bytes.Clone(value))
 }
 
+// Prefetch names the key of an actor's state, and that of its expiry if it expires.
+func Prefetch(p kv.Prefetcher, id keyed.ID, expires bool) {
+	if p.Prefetch(id.StoreKey(states)); expires {
+		p.Prefetch(id.StoreKey(expiries))
+	}
+}
+
 // Tag returns the tag of an actor's state, or "" if it has none.
 func Tag(view kv.View, id keyed.ID) string {
 	value, ok := view.Get(id.StoreKey(states))

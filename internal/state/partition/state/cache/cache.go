@@ -1,6 +1,8 @@
 // Package cache remembers what values of the state are when they are decoded.
 // The state stays the judge: what is remembered counts only while the state gives
 // the same bytes. So whoever asks here computes what he would without.
+//
+// Active does not compare bytes. It sees every write instead.
 package cache
 
 import "bytes"

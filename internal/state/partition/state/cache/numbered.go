@@ -28,6 +28,14 @@ func (m *Numbered[V]) Add(number uint64, value []byte, what V) {
 
 // Take gives what a value is, and forgets it: the taker may change it.
 func (m *Numbered[V]) Take(number uint64, value []byte) (what V, ok bool) {
+	if what, ok = m.Peek(number, value); ok {
+		m.all[number%places] = numbered[V]{}
+	}
+	return what, ok
+}
+
+// Peek is like Take, but keeps the result, which the caller must not change.
+func (m *Numbered[V]) Peek(number uint64, value []byte) (what V, ok bool) {
 	if m.all == nil {
 		return what, false
 	}
@@ -35,7 +43,5 @@ func (m *Numbered[V]) Take(number uint64, value []byte) (what V, ok bool) {
 	if at.value == nil || at.number != number || !bytes.Equal(at.value, value) {
 		return what, false
 	}
-	what = at.what
-	*at = numbered[V]{}
-	return what, true
+	return at.what, true
 }

@@ -79,7 +79,7 @@ func has(r *Record, part string) bool {
 	case outputs:
 		return r.HasOutput
 	}
-	return r.Block == 0
+	return r.Block == 0 && !r.NoArguments
 }
 
 func (d *Dropping) drop(tx kv.Tx, r *Record) (Dropped, bool) {

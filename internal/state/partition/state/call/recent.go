@@ -24,25 +24,40 @@ func (m *Recent) Put(tx kv.Tx, r *Record) {
 	m.scratch = appendRecord(m.scratch[:0], r)
 	value := bytes.Clone(m.scratch)
 	m.scratch = appendKey(m.scratch[:0], records, r.Seq)
-	tx.Set(m.scratch, value)
+	if r.isActive() {
+		cache.Write(tx, m.scratch, value, nil)
+	} else {
+		tx.Set(m.scratch, value)
+	}
 	if stateindex.Of(r.State) == stateindex.Open { // the others are hardly ever changed again
 		m.records.Add(r.Seq, value, r)
 	}
 }
 
 // Take reads a record, as Get does. It is the caller's, who may change it.
-func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) {
+func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, false) }
+
+// Peek is like Take, but the caller must neither change nor keep the record.
+func (m *Recent) Peek(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, true) }
+
+func (m *Recent) read(view kv.View, seq uint64, keep bool) (*Record, bool) {
 	m.scratch = appendKey(m.scratch[:0], records, seq)
 	value, ok := view.Get(m.scratch)
 	if !ok || isGone(value) {
 		return nil, false
 	}
-	if r, ok := m.records.Take(seq, value); ok {
+	if r, ok := m.records.Peek(seq, value); ok {
+		if !keep {
+			m.records.Take(seq, value)
+		}
 		return r, true
 	}
 	r := decodeRecord(value)
 	if r.Block != 0 {
 		m.Block(view, r.Block).fill(r, seq)
+	}
+	if keep {
+		m.records.Add(seq, bytes.Clone(value), r)
 	}
 	return r, true
 }
@@ -69,4 +84,27 @@ func (m *Recent) Block(view kv.View, last uint64) *Block {
 		m.blocks.Add(last, value, b)
 	}
 	return b
+}
+
+// isActive reports whether a call's keys belong in cache.Active.
+func (r *Record) isActive() bool { return r.Resumes() && stateindex.Of(r.State) == stateindex.Open }
+
+// CachePlace keeps a call's position in cache.Active.
+func CachePlace(view kv.View, r *Record) { cache.Read(view, idKey(r.ID())) }
+
+// Evict removes a call's position, record and arguments from cache.Active.
+func Evict(view kv.View, r *Record) {
+	cache.Evict(view, idKey(r.ID()))
+	cache.Evict(view, key(records, r.Seq))
+	cache.Evict(view, key(arguments, r.Seq))
+}
+
+// Prefetch names the key of a record.
+func Prefetch(p kv.Prefetcher, seq uint64) { p.Prefetch(key(records, seq)) }
+
+// PrefetchArguments names the key of a call's arguments, unless they are in a block.
+func PrefetchArguments(p kv.Prefetcher, r *Record) {
+	if r.Block == 0 {
+		p.Prefetch(key(arguments, r.Seq))
+	}
 }

@@ -48,11 +48,12 @@ const (
 // Record is what is kept of a call. Arguments, result and log are not in it.
 type Record struct {
 	*messages.Call
-	Aborting bool             // the call was just cancelled while it runs, so its lease remains; not stored
-	Block    uint64           // the block that its arguments are in; 0: they are its own
-	Expires  int64            // microseconds: if it has not begun by then, it expires; 0: never, as of what has begun
-	short    []byte           // its result, if that is kept here: not in Call, which is shown without
-	blank    []messages.Event // for the next notes
+	Aborting    bool             // the call was just cancelled while it runs, so its lease remains; not stored
+	Block       uint64           // the block that its arguments are in; 0: they are its own
+	Expires     int64            // microseconds: if it has not begun by then, it expires; 0: never, as of what has begun
+	NoArguments bool             // Drop need not delete any; not stored
+	short       []byte           // its result, if that is kept here: not in Call, which is shown without
+	blank       []messages.Event // for the next notes
 }
 
 // newRecord makes a record with all that most calls need until they end: in one
@@ -102,7 +103,7 @@ func (p Place) Batch() uint64 {
 }
 
 func key(prefix string, seq uint64) []byte {
-	return appendKey(make([]byte, 0, len(prefix)+10), prefix, seq)
+	return appendKey(make([]byte, 0, 16), prefix, seq)
 }
 
 func appendKey(b []byte, prefix string, seq uint64) []byte {

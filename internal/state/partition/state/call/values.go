@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -38,6 +39,17 @@ func PutEncoded(tx kv.Tx, seq uint64, value []byte) {
 func Arguments(view kv.View, r *Record) *messages.Arguments {
 	if r.Block != 0 {
 		return OpenBlock(view, r.Block).arguments(view, r.Seq)
+	}
+	if r.IsBareStep() {
+		return new(messages.Arguments)
+	}
+	if r.isActive() { // its turns and steps share the bytes
+		value, _ := cache.Read(view, key(arguments, r.Seq))
+		a, err := messages.ReadArguments(value)
+		if err != nil {
+			codec.Fail("decode arguments: %v", err)
+		}
+		return a
 	}
 	value, _ := view.Get(key(arguments, r.Seq))
 	return DecodeArguments(value)
@@ -184,3 +196,6 @@ func get(view kv.View, key []byte) []byte {
 func Fill(view kv.View, r *Record) {
 	r.Result, r.Output = Result(view, r), Output(view, r)
 }
+
+// IsBareStep reports whether a call is a step that has no stored arguments and no block.
+func (r *Record) IsBareStep() bool { return r.Kind.IsStep() && r.Size == 0 && r.Block == 0 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -59,6 +60,12 @@ func (b Inbox) header(view kv.View) (h header, exists bool) {
 func (b Inbox) save(tx kv.Tx, h header) {
 	tx.Set(b.key(), binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, h.unread), h.first), h.next))
 }
+
+// CacheAbsent records in cache.Active that a new call has no inbox.
+func (b Inbox) CacheAbsent(view kv.View) { cache.Absent(view, b.key()) }
+
+// Evict removes the inbox from cache.Active.
+func (b Inbox) Evict(view kv.View) { cache.Evict(view, b.key()) }
 
 // Unread returns the number of answers that nothing has asked for.
 func (b Inbox) Unread(view kv.View) int {

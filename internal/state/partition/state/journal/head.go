@@ -11,7 +11,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -180,7 +182,7 @@ func (h *Head) Save(tx kv.Tx) {
 	if h.Rewind.AskAgain {
 		flags |= hasAskAgain
 	}
-	b := binary.AppendUvarint(make([]byte, 0, 128), flags)
+	b := binary.AppendUvarint(make([]byte, 0, 144), flags)
 	for _, n := range h.counters() {
 		b = binary.AppendUvarint(b, uint64(*n))
 	}
@@ -203,11 +205,43 @@ func (h *Head) Save(tx kv.Tx) {
 	if !h.RerunOf.IsZero() || !h.Again.IsZero() {
 		b = append(append(b, h.RerunOf[:]...), h.Again[:]...)
 	}
-	tx.Set(key(heads, h.Seq), b)
+	switch {
+	case plant.On(plant.StaleHead) && h.Cancel > h.Delivered:
+		cache.Write(tx, key(heads, h.Seq), b, cache.Decoded[Head](tx, key(heads, h.Seq)))
+	case h.Over:
+		tx.Set(key(heads, h.Seq), b)
+	default:
+		cache.Write(tx, key(heads, h.Seq), b, h.clone())
+	}
+}
+
+// clone returns a copy that shares no mutable memory. The cache uses it instead of readHead, so Save
+// must store every field.
+func (h *Head) clone() *Head {
+	c := *h
+	c.AwaitedChildren = append([]uint32(nil), h.AwaitedChildren...)
+	return &c
+}
+
+// CacheAbsent records in cache.Active that a new call has no head.
+func CacheAbsent(view kv.View, seq uint64) { cache.Absent(view, key(heads, seq)) }
+
+// Evict removes a head from cache.Active.
+func Evict(view kv.View, seq uint64) { cache.Evict(view, key(heads, seq)) }
+
+// Peek is like Load, but the caller must not change the head.
+func Peek(view kv.View, seq uint64) (*Head, bool) {
+	if h := cache.Decoded[Head](view, key(heads, seq)); h != nil {
+		return h, true
+	}
+	return Load(view, seq)
 }
 
 // Load reads a head. A call has none until its first lease, unless it is a rerun.
 func Load(view kv.View, seq uint64) (*Head, bool) {
+	if h := cache.Decoded[Head](view, key(heads, seq)); h != nil {
+		return h.clone(), true
+	}
 	value, ok := view.Get(key(heads, seq))
 	if !ok {
 		return nil, false
@@ -265,7 +299,7 @@ func All(view kv.View) (all []*Head) {
 }
 
 func key(prefix string, seq uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(make([]byte, 0, len(prefix)+17), prefix...), seq)
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, len(entries)+17), prefix...), seq)
 }
 
 func scan(view kv.View, prefix string) iter.Seq2[[]byte, []byte] {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -93,7 +94,7 @@ func add(tx kv.Tx, key []byte, delta int64) int64 {
 	case n == 0:
 		tx.Delete(key)
 	default:
-		tx.Set(key, binary.AppendUvarint(nil, uint64(n)))
+		cache.Write(tx, key, binary.AppendUvarint(nil, uint64(n)), nil)
 	}
 	return n
 }

@@ -124,6 +124,9 @@ func Load(view kv.View, id ID) *Key {
 	return &Key{ID: id}
 }
 
+// Prefetch names the key that Load reads.
+func Prefetch(p kv.Prefetcher, id ID) { p.Prefetch(id.StoreKey(records)) }
+
 // In returns the keys of a scope that are not idle. See Scan for after.
 func In(view kv.View, scope uint32, after *string) iter.Seq[*Key] {
 	return func(yield func(*Key) bool) {

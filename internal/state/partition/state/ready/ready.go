@@ -95,6 +95,20 @@ func (q *Queue) First(view kv.View, n Name) uint64 {
 	return 0
 }
 
+// NextBatch returns up to size calls from the front of the queue, but only at every size-th ticket. Call
+// First before it.
+func (q *Queue) NextBatch(view kv.View, n Name, size int) (seqs []uint64) {
+	if q.Calls < 2 || q.head.Ticket%uint64(size) != 1 {
+		return nil
+	}
+	for _, seq := range n.from(view, n.key(q.head)) {
+		if seqs = append(seqs, seq); len(seqs) == min(size, int(q.Calls)) {
+			break
+		}
+	}
+	return seqs
+}
+
 // All returns a queue's entries in order.
 func (n Name) All(view kv.View) iter.Seq2[Position, uint64] { return n.from(view, n.start()) }
 
