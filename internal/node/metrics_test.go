@@ -159,7 +159,7 @@ func TestMetricsFollowCalls(t *testing.T) {
 			t.Errorf("%s went from %v to %v with 8 calls", name, a, b)
 		}
 	}
-	for _, name := range []string{"flow_group_term", "flow_disk_free_bytes", "flow_disk_size_bytes", "flow_disk_reserve_bytes", "flow_data_bytes",
+	for _, name := range []string{"flow_group_term", "flow_group_apply_busy_ratio", "flow_disk_free_bytes", "flow_disk_size_bytes", "flow_disk_reserve_bytes", "flow_data_bytes",
 		"process_start_time_seconds", "process_resident_memory_bytes", "go_goroutines"} {
 		if after.sum(t, name) <= 0 {
 			t.Errorf("%s is not above 0", name)

@@ -34,5 +34,8 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 		}
 		return query.Dispatch(view, q, response, now.UnixMicro())
 	})
+	if err == nil && q.GetStats().GetLoad() {
+		response.Stats.Load = rep.Load()
+	}
 	return response, err
 }

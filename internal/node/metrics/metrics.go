@@ -133,19 +133,19 @@ type ServerParts struct {
 type nodeFigures struct {
 	node *ServerParts
 
-	build, ready, losses, members            figure
-	backup, backupLag, paused                figure
-	slots, assigned, workers, crashes        figure
-	busy, waiting, waited, moves, byState    figure
-	diskFree, diskSize, diskReserve, data    figure
-	diskStalled, diskHold                    figure
-	leads, term, last, applied, contact      figure
-	logAhead                                 figure
-	accepted, calls, dead, stalled           figure
-	ended, attempts, repeat                  figure
-	blobLosses                               figure
-	sinkBehind, sinkFailing, sinkMissed      figure
-	sourceLag, sourceFailing, sourceMessages figure
+	build, ready, losses, members                 figure
+	backup, backupLag, paused                     figure
+	slots, assigned, workers, crashes             figure
+	busy, waiting, waited, moves, byState         figure
+	diskFree, diskSize, diskReserve, data         figure
+	diskStalled, diskHold                         figure
+	leads, term, last, applied, applying, contact figure
+	logAhead                                      figure
+	accepted, calls, dead, stalled                figure
+	ended, attempts, repeat                       figure
+	blobLosses                                    figure
+	sinkBehind, sinkFailing, sinkMissed           figure
+	sourceLag, sourceFailing, sourceMessages      figure
 }
 
 func newNodeFigures(n *ServerParts) *nodeFigures {
@@ -183,6 +183,7 @@ func newNodeFigures(n *ServerParts) *nodeFigures {
 		term:     gaugeOf("flow_group_term", "The group's Raft term, which increases with each election.", "group"),
 		last:     gaugeOf("flow_group_last_index", "Index of the last entry in this node's log.", "group"),
 		applied:  gaugeOf("flow_group_applied_index", "Index of the last entry applied on this node.", "group"),
+		applying: gaugeOf("flow_group_apply_busy_ratio", "Fraction of the last minute that this node spent applying the group's log. At 1, the group is at its ceiling.", "group"),
 		contact:  gaugeOf("flow_group_leader_contact_seconds", "Time since the last contact with the group's leader. 0 on the leader, and absent before the first contact.", "group"),
 
 		accepted: counterOf("flow_calls_accepted_total", "Calls that the partition has accepted since it was created. Reported by the leader.", "group"),
@@ -207,7 +208,7 @@ func newNodeFigures(n *ServerParts) *nodeFigures {
 
 func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
 	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.backupLag, f.paused, f.slots, f.assigned, f.workers, f.crashes, f.diskStalled, f.diskHold,
-		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.stalled, f.dead, f.ended, f.attempts, f.repeat,
+		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.applying, f.contact, f.accepted, f.calls, f.stalled, f.dead, f.ended, f.attempts, f.repeat,
 		f.blobLosses, f.sinkBehind, f.sinkFailing, f.sinkMissed, f.sourceLag, f.sourceFailing, f.sourceMessages, f.logAhead} {
 		to <- one.desc
 	}
@@ -299,6 +300,7 @@ func (f *nodeFigures) ofGroup(to scrape, group string, r *replica.Replica) {
 	to.put(f.logAhead, max(r.Ahead(), 0).Seconds(), group)
 	to.put(f.term, float64(r.Term()), group)
 	to.put(f.last, float64(r.LastIndex()), group)
+	to.put(f.applying, r.Busy(), group)
 	to.put(f.applied, float64(r.Applied()), group)
 	if leads {
 		to.put(f.contact, 0, group)

@@ -121,7 +121,7 @@ func (rp *Reporter) groupInfo(ctx context.Context, g group, name func(messages.N
 	if info.Problem != "" {
 		query = rp.Query // nobody else need be asked
 	}
-	stats := &messages.QueryRequest{Group: g.due.GetGroup(), Query: &messages.QueryRequest_Stats{Stats: &messages.StatsQuery{}}}
+	stats := &messages.QueryRequest{Group: g.due.GetGroup(), Query: &messages.QueryRequest_Stats{Stats: &messages.StatsQuery{Load: true}}}
 	answer, err := query(ask, stats)
 	if err != nil { // its leader is slow: then as far as this node has heard, if it has a replica
 		answer, err = rp.Query(ctx, stats)
@@ -130,6 +130,7 @@ func (rp *Reporter) groupInfo(ctx context.Context, g group, name func(messages.N
 		info.Calls, info.Queued, info.Running = answer.GetStats().GetTotal(), answer.GetStats().GetQueued(), answer.GetStats().GetRunning()
 		info.FeatureLevel = answer.GetStats().GetFeatureLevel()
 		info.DiskHold = answer.GetStats().GetDiskHold()
+		info.Load = answer.GetStats().GetLoad()
 	}
 	return info
 }

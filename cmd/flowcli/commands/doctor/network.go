@@ -49,6 +49,7 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 			findings = append(findings, Finding{view.GroupName(g.Group), Warn, say("replica is lagging on ", "its replica lags on ") + strings.Join(g.Lagging, ", "), say("a node that just started will catch up; otherwise, check its disk and network link", "a node that has just started catches up; else look at its disk and its link")})
 		}
 	}
+	findings = append(findings, examineLoad(info)...)
 	findings = append(findings, examineClockJump(info)...)
 	for _, name := range info.Unreachable {
 		findings = append(findings, Finding{"node " + name, Fail, info.SeenBy + say(" cannot reach this node"+peerAddress(info, name), " cannot reach it"), say("check that the machine and flow-node are running, and that no firewall blocks the node's ports", "see whether its machine and flow-node run, and whether the network between them lets its ports through")})
