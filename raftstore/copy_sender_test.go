@@ -95,21 +95,21 @@ func TestLogIsKeptWhileACopyProgresses(t *testing.T) {
 			t.Helper()
 			equal(t, when, g.planTruncation().keep, index)
 		}
+		age := func(d time.Duration) { g.copies.to["c"].advanced = g.copies.to["c"].advanced.Add(-d) }
 		g.copies.begin("c", 3)(false)
 		keeps("after a failed copy", usual)
 		end := g.copies.begin("c", 3)
-		time.Sleep(2 * copyStall)
 		keeps("during a copy", 3)
 		free = g.store.config.ReserveBytes + 1
 		keeps("near the reserve", usual)
 		free = plenty
 		end(true)
 		for applied = 4; applied < 7; applied++ {
-			time.Sleep(copyStall)
+			age(copyStall)
 			keeps("while the member catches up", applied)
 		}
 		applied--
-		time.Sleep(2 * copyStall)
+		age(2 * copyStall)
 		keeps("without progress", usual)
 	})
 }

@@ -1,6 +1,7 @@
 package durable_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,7 @@ func TestDirectStepBehavesLikeAQueuedOne(t *testing.T) {
 	} {
 		run := func(level uint32) []proto.Message {
 			w, r := worldAt(t, level), step(1, "a")
-			r.Policy = &messages.StepPolicy{Retries: Int32(1)}
+			r.Policy = &messages.StepPolicy{Retries: proto.Uint32(1)}
 			s := w.stepIn(w.suspend(w.begin("f"), sends(r)))
 			end(w, s)
 			seen := []proto.Message{s, w.GetID(messages.CallIDFrom(s.Call))}
@@ -54,7 +55,8 @@ func TestNewStepDoesNotAlwaysStart(t *testing.T) {
 	} {
 		w := worldAt(t, messages.LevelDirectSteps)
 		w.Declare(&messages.DeclaredLimit{Name: "db", Concurrency: 1})
-		want(t, name, len(Starts(w.suspend(w.begin("f"), c.turn))), c.starts)
+		steps := slices.DeleteFunc(Starts(w.suspend(w.begin("f"), c.turn)), func(s *messages.Start) bool { return !s.Kind.IsStep() })
+		want(t, name, len(steps), c.starts)
 	}
 }
 
