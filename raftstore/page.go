@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"encoding/binary"
 	"iter"
 	"sync"
 	"sync/atomic"
@@ -17,7 +18,7 @@ import (
 type page struct {
 	mu    sync.RWMutex // held to add a key, and by readers that look one up
 	items map[string]*item
-	order *btree.BTreeG[*item] // those that were written
+	order *btree.BTreeG[sorted] // those that were written
 
 	bytes int   // about what it takes in memory
 	log   int64 // bytes of the entries it has in it
@@ -34,6 +35,28 @@ type item struct {
 	ordered bool
 	absent  bool // known not to be in the store below
 	first   version
+}
+
+// sorted is an item with the first 16 bytes of its key, so that most comparisons follow no pointer.
+type sorted struct {
+	high, low uint64
+	*item
+}
+
+func sortable(it *item) sorted {
+	var start [16]byte
+	copy(start[:], it.key)
+	return sorted{binary.BigEndian.Uint64(start[:8]), binary.BigEndian.Uint64(start[8:]), it}
+}
+
+func (a sorted) less(b sorted) bool {
+	switch {
+	case a.high != b.high:
+		return a.high < b.high
+	case a.low != b.low:
+		return a.low < b.low
+	}
+	return a.key < b.key
 }
 
 // version is a value, or that there is none. Its writer alone reads value and
@@ -55,7 +78,7 @@ const (
 func newPage(keys int) *page {
 	return &page{
 		items: make(map[string]*item, keys), done: make(chan struct{}),
-		order: btree.NewG(pageDegree, func(a, b *item) bool { return a.key < b.key }),
+		order: btree.NewG(pageDegree, sorted.less),
 	}
 }
 
@@ -101,7 +124,7 @@ func (p *page) add(key []byte, index uint64, value []byte, gone, absent bool) *i
 	p.mu.Lock()
 	p.items[it.key] = it
 	if it.ordered {
-		p.order.ReplaceOrInsert(it)
+		p.order.ReplaceOrInsert(sortable(it))
 	}
 	p.mu.Unlock()
 	return it
@@ -126,7 +149,7 @@ func (p *page) write(key []byte, index uint64, value []byte, gone bool, absent f
 	if !it.ordered {
 		it.ordered = true
 		p.mu.Lock()
-		p.order.ReplaceOrInsert(it)
+		p.order.ReplaceOrInsert(sortable(it))
 		p.mu.Unlock()
 	}
 	return it
@@ -197,20 +220,20 @@ func (c *cursor) seek() {
 	defer c.page.mu.RUnlock()
 	switch order := c.page.order; {
 	case !c.back && !c.begun:
-		order.AscendGreaterOrEqual(&item{key: c.from}, c.take)
+		order.AscendGreaterOrEqual(sortable(&item{key: c.from}), c.take)
 	case !c.back:
-		order.AscendGreaterOrEqual(&item{key: c.last}, c.take)
+		order.AscendGreaterOrEqual(sortable(&item{key: c.last}), c.take)
 	case c.begun:
-		order.DescendLessOrEqual(&item{key: c.last}, c.take)
+		order.DescendLessOrEqual(sortable(&item{key: c.last}), c.take)
 	case c.open:
 		order.Descend(c.take)
 	default:
-		order.DescendLessOrEqual(&item{key: c.to}, c.take)
+		order.DescendLessOrEqual(sortable(&item{key: c.to}), c.take)
 	}
 }
 
 // take looks at a key, and says whether to look at another.
-func (c *cursor) take(it *item) bool {
+func (c *cursor) take(it sorted) bool {
 	switch {
 	case c.begun && it.key == c.last:
 		return true
@@ -233,7 +256,7 @@ func (c *cursor) take(it *item) bool {
 func (p *page) writes(prefix []byte) iter.Seq[kv.Write] {
 	return func(yield func(kv.Write) bool) {
 		keys := make([]byte, 0, p.keyBytes(len(prefix)))
-		p.order.Ascend(func(it *item) bool {
+		p.order.Ascend(func(it sorted) bool {
 			v := it.now.Load()
 			if v.gone && it.absent {
 				return true
@@ -247,6 +270,6 @@ func (p *page) writes(prefix []byte) iter.Seq[kv.Write] {
 
 // keyBytes is how much all keys take with a prefix.
 func (p *page) keyBytes(prefix int) (n int) {
-	p.order.Ascend(func(it *item) bool { n += prefix + len(it.key); return true })
+	p.order.Ascend(func(it sorted) bool { n += prefix + len(it.key); return true })
 	return n
 }

@@ -4,10 +4,12 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 const (
-	minPrefetchKeys  = 4    // fewer are not worth a goroutine
+	slowRead         = 100 * time.Microsecond
+	minPrefetchKeys  = 24   // fewer are worth a goroutine only after a slow read
 	maxPrefetchKeys  = 8192 // that can be pending; further ones are ignored
 	maxPrefetchBytes = maxLargeReads / 2
 	maxPrefetchers   = 16
@@ -29,6 +31,21 @@ func (s tx) Prefetch(key []byte) {
 		h.pending = map[string]bool{}
 	}
 	h.keys, h.pending[string(key)] = append(h.keys, key), true
+}
+
+// getHinted reads a pending key, and the others too if that is worthwhile.
+func (s tx) getHinted(key []byte) ([]byte, bool) {
+	delete(s.hints.pending, string(key))
+	if len(s.hints.keys) >= minPrefetchKeys {
+		s.readHints()
+		return s.Get(key)
+	}
+	began := time.Now()
+	value, exists := s.Get(key)
+	if len(s.hints.keys) > 2 && time.Since(began) >= slowRead {
+		s.readHints()
+	}
+	return value, exists
 }
 
 func (s *state) inMemory(key []byte) bool {

@@ -53,3 +53,15 @@ func TestFailedPrefetchIsNotAMissingKey(t *testing.T) {
 		f.disk.intercept(func(string) error { return nil })
 	})
 }
+
+func TestSlowReadPrefetchesAFewKeys(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		g, entry := hinted(newFixture(t), 0)
+		g.state.hints.keys = g.state.hints.keys[:8]
+		began := time.Now()
+		for i := range 8 {
+			entry.Get(fmt.Append(nil, i))
+		}
+		equal(t, "time", time.Since(began), 2*time.Second)
+	})
+}
