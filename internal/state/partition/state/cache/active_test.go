@@ -9,7 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 )
 
-func TestActiveAgreesWithTheStoreWhoeverWrites(t *testing.T) {
+func TestActiveAgreesWithTheStoreAfterEveryWrite(t *testing.T) {
 	rng, store := rand.New(rand.NewPCG(1, 2)), kv.NewMap()
 	a, large, hits := &Active{Tx: store}, make([]byte, maxActiveValue+1), 0
 	for i := range 5000 {
