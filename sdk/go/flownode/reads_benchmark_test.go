@@ -71,25 +71,28 @@ type timelineRow struct {
 const (
 	grow = flow.Method[int, int]("t.Timeline.grow")
 	size = flow.Method[none, int]("t.Timeline.size")
+
+	slowTotal = flow.Method[none, int]("t.Counter.total")
 )
 
 // A readBench is an embedded server with loads.
 type readBench struct {
 	node
 	overHTTP    *flow.Client
-	activations atomic.Int64 // of the actors whose IDs start with "slow"
+	activations atomic.Int64 // of the class Counter
 }
 
 func newReadBench(b *testing.B) *readBench {
 	r := new(readBench)
 	r.node = start(b, serverConfig(b),
-		flow.HandleActor(func(_ *timeline, _ context.Context, id string) error {
-			if strings.HasPrefix(id, "slow") {
-				r.activations.Add(1)
-				time.Sleep(50 * time.Millisecond)
-			}
+		flow.HandleActor(func(*counter, context.Context, string) error {
+			r.activations.Add(1)
+			time.Sleep(50 * time.Millisecond)
 			return nil
 		}, nil),
+		flow.HandleMethod(Add, func(c *counter, _ *flow.Tx, n int) (int, error) { c.Total += n; return c.Total, nil }),
+		flow.HandleMethod(slowTotal, func(c *counter, _ *flow.Tx, _ none) (int, error) { return c.Total, nil }, flow.ReadOnly()),
+		flow.HandleActor(func(*timeline, context.Context, string) error { return nil }, nil),
 		flow.HandleMethod(grow, func(s *timeline, _ *flow.Tx, rows int) (int, error) {
 			for s.N++; len(s.Rows) < rows; {
 				s.Rows = append(s.Rows, timelineRow{"someone", strings.Repeat("words ", 18), len(s.Rows)})
@@ -105,15 +108,17 @@ func newReadBench(b *testing.B) *readBench {
 
 func writeActor(c *flow.Client, id string) { must(grow.Run(context.Background(), c, id, 0)) }
 
-// readActor uses an ordinary call in a release without Read.
-func readActor(c *flow.Client, id string) {
+func readActor(c *flow.Client, id string) { readMethod(size, c, id) }
+
+// readMethod uses an ordinary call in a release without Read.
+func readMethod(method flow.Method[none, int], c *flow.Client, id string) {
 	n := 0
-	if m, ok := any(size).(interface {
+	if m, ok := any(method).(interface {
 		Read(context.Context, *flow.Client, string, none) (int, error)
 	}); ok {
 		n = must(m.Read(context.Background(), c, id, none{}))
 	} else {
-		n = must(size.Run(context.Background(), c, id, none{}))
+		n = must(method.Run(context.Background(), c, id, none{}))
 	}
 	if n == 0 {
 		panic("the actor has no state")
@@ -146,17 +151,16 @@ func (r *readBench) cost(load string) float64 {
 
 // countActivations runs 200 operations on a new actor, of which 90% are reads.
 func (r *readBench) countActivations() float64 {
-	before := r.activations.Load()
-	id := fmt.Sprint("slow", before)
-	writeActor(r.Client, id)
+	write := func() { must(Add.Run(context.Background(), r.Client, "slow", 1)) }
+	write()
 	concurrently(200, 8, func(i int) {
 		if i%10 == 0 {
-			writeActor(r.Client, id)
+			write()
 		} else {
-			readActor(r.Client, id)
+			readMethod(slowTotal, r.Client, "slow")
 		}
 	})
-	return float64(r.activations.Load() - before)
+	return float64(r.activations.Load())
 }
 
 // writerP99 returns the 99th percentile of a writer's latency, while others read its actor without a pause.
@@ -237,7 +241,7 @@ func BenchmarkReads(b *testing.B) {
 		}
 		add("writer-p99-ratio", r.writerP99(8)/r.writerP99(0))
 	}
-	b.ReportMetric(r.countActivations(), "activations") // last, because slow activations change where a class runs
+	b.ReportMetric(r.countActivations(), "activations")
 	for unit, values := range rounds {
 		slices.Sort(values)
 		b.ReportMetric(values[len(values)/2], unit)
