@@ -4,12 +4,14 @@ import dataclasses
 import datetime
 import decimal
 import json
+import os
 import shutil
+import subprocess
 import unittest
 import uuid
 from pathlib import Path
 
-from deployment import Deployment
+from deployment import BIN, Deployment
 
 # isort: split
 import bank
@@ -195,7 +197,9 @@ class AnyLanguage:
     def test_check_loads_stored_states(self):
         having(bank.Chained, dollars=-1)
         self.commit({path.name: path.read_text() for path in (self.directory / "code").iterdir() if path.is_file()})
-        self.assertRegex(self.flowcli("check", "bank"), "Chained.*overdrawn")
+        env = {**os.environ, "FLOW_API": self.node.address, "HOME": str(self.directory)}
+        done = subprocess.run([BIN / "flowcli", "check", "bank"], cwd=self.repository, env=env, text=True, capture_output=True, timeout=600)
+        self.assertRegex(done.stdout, "Chained.*overdrawn", done.stderr)
 
     def test_old_arguments_wait_for_code_that_accepts_them(self):
         def deploy(kind):
