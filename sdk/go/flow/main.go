@@ -105,6 +105,7 @@ func (*function) NewNodeWorker(handlers []Handler, client *Client) (work wire.Wo
 	}
 	return func(ctx context.Context, link *wire.Link) error {
 		r := newRunner(ctx, functions, link, client)
+		r.inNode = true
 		defer r.durables.evictAll()
 		return r.serve()
 	}, concurrency, err

@@ -44,7 +44,7 @@ func (tx *Tx) load(f *function) (err error) {
 
 // reportLoad tells the node how long the load took, unless the worker serves several slots.
 func (tx *Tx) reportLoad(millis int64) {
-	if hello := &tx.attempt.runner.hello; hello.Pooled || !hello.Together {
+	if r := tx.attempt.runner; r.inNode || r.hello.Pooled || !r.hello.Together {
 		tx.actor.changes.LoadTime = millis
 	}
 }

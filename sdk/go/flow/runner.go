@@ -23,6 +23,7 @@ type runner struct {
 	client  *Client
 	hello   wire.Hello
 	onStall func(error) // may be nil
+	inNode  bool        // it runs in package flownode, whose one slot has all its calls
 
 	queued   []wire.Frame    // calls that arrived while an attempt waited for the node
 	pending  chan wire.Frame // in a pooled worker, the calls that have not started

@@ -1,6 +1,7 @@
 package flownode_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -8,7 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/sdk/go/flow"
 	"github.com/elasticcode/flow/sdk/go/flownode"
@@ -92,4 +95,33 @@ func TestPreferRead(t *testing.T) {
 		equal(t, scoped("who", ""), `200 "joe"`)
 		equal(t, storedCalls(api), before+2)
 	})
+}
+
+func TestReadersAndWritersShareAnInstance(t *testing.T) {
+	t.Parallel()
+	const Twice = flow.Method[none, int]("t.Counter.twice")
+	var activations atomic.Int64
+	n := start(t, serverConfig(t), flow.HandleMethod(Total, total, flow.ReadOnly()),
+		flow.HandleActor(func(*counter, context.Context, string) error {
+			activations.Add(1)
+			time.Sleep(time.Second) // methods wait this long for each other
+			return nil
+		}, nil),
+		flow.HandleMethod(Add, func(c *counter, _ *flow.Tx, n int) (int, error) { c.Total += n; return c.Total, nil }),
+		flow.HandleMethod(Twice, func(_ *counter, tx *flow.Tx, _ none) (int, error) {
+			c := flow.ThisCall(tx).Client()
+			return must(Total.Read(tx, c, "a", none{})) + must(Total.Run(tx, c, "a", none{})), nil
+		}))
+	must(Add.Run(t.Context(), n.Client, "a", 1))
+	concurrently(200, 8, func(i int) {
+		if i%10 == 0 {
+			must(Add.Run(t.Context(), n.Client, "a", 1))
+		} else {
+			must(Total.Read(t.Context(), n.Client, "a", none{}))
+		}
+	})
+	if got := activations.Load(); got > 10 { // it is 1, unless the machine pauses
+		t.Errorf("200 operations caused %d activations", got)
+	}
+	equal(t, must(Twice.Run(t.Context(), n.Client, "a", none{})), 42) // a method that waits for its own readers
 }
