@@ -160,6 +160,10 @@ func releaseIsBad(o *operator) {
 func durableCallsStall(o *operator) {
 	o.deploy("shop")
 	repaired, abandoned, failed := o.Submit("shop.impure", ""), o.Submit("shop.impure", ""), o.Run("shop.invoice", "", "failed")
+	sendInvoice := func() string {
+		return strings.TrimSpace(o.CLI("run", "shop.invoice", "--no-wait", "--id", "invoice-7", "--tag", "invoice=7"))
+	}
+	o.Ended(sendInvoice(), "failed")
 	o.awaitCause(repaired, "stalled")
 	o.awaitCause(abandoned, "stalled")
 	hasWords(o.T, o.through("--stalled"), "shop.impure")
@@ -173,8 +177,14 @@ func durableCallsStall(o *operator) {
 	o.fill("ID", abandoned)
 	o.through("cancel")
 	o.Ended(abandoned, "cancelled")
+	o.fill("SOCKET", "shop.invoice --tag invoice=7") // the other invoice is for the next command
+	o.fill("STEP", "shop.parse --yes")
+	o.through("--state failed")
+	o.finishes(sendInvoice(), `["old",1000]`)
 	o.fill("ID", failed.Id)
-	o.finishes(o.through("rerun"), `["old",1000]`)
+	note, rerun, _ := strings.Cut(o.through("rerun"), "\n")
+	hasWords(o.T, note, "key still leads to the original call")
+	o.finishes(rerun, `["old",1000]`)
 }
 
 func workerIsTooLarge(o *operator) {
