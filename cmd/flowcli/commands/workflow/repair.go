@@ -37,19 +37,20 @@ type repairer struct {
 	unknown []string // the codes that no call has matched so far
 }
 
-// newRepairer parses the values of --ran. A step's name can contain "=" and ",", but a label cannot.
+// newRepairer parses the last value of --ran. A step's name can contain "=" and ",", but a label cannot.
 func newRepairer(cmd *cobra.Command, rewind *rewinder) (*repairer, error) {
 	invalid := messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--ran needs STEP=CODE, where CODE is a release label, a version or a commit").
 		WithHint("for example, --ran shop.price=1.4, or for several releases of one step, --ran shop.price=1.4,1.5")
-	r := &repairer{rewinder: rewind}
-	for _, value := range rewind.ran {
-		at := strings.LastIndexByte(value, '=')
-		if at < 1 || r.step != "" && r.step != value[:at] {
-			return nil, invalid
-		}
-		r.step, r.codes = value[:at], append(r.codes, strings.Split(value[at+1:], ",")...)
+	if len(rewind.ran) == 0 {
+		return nil, invalid
 	}
-	if len(r.codes) == 0 || slices.Contains(r.codes, "") {
+	value := rewind.ran[len(rewind.ran)-1]
+	at := strings.LastIndexByte(value, '=')
+	if at < 1 {
+		return nil, invalid
+	}
+	r := &repairer{rewinder: rewind, step: value[:at], codes: strings.Split(value[at+1:], ",")}
+	if slices.Contains(r.codes, "") {
 		return nil, invalid
 	}
 	r.codes = slices.Compact(r.codes)
