@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"reflect"
 	"slices"
@@ -265,4 +266,40 @@ func (l layout) decode(blobs blobStore, what string, stored raw, v any) error {
 		return rejectf(ErrBadValue, "cannot decode %s: %s", what, failureOf(err).Message)
 	}
 	return decode(blobs, what, text, v)
+}
+
+// warnedLayouts has the layoutKey of each warning from warnIfUnconverted.
+var warnedLayouts sync.Map
+
+// warnIfUnconverted warns once if a state may need a conversion that this program does not know. It is no
+// error, because a client may declare only some fields, and omitempty may leave out one of those.
+func (l layout) warnIfUnconverted(class, indexed string, stored raw) {
+	key := layoutKey{l.state, class}
+	if _, warned := warnedLayouts.Load(key); warned || len(l.conversions) > 0 {
+		return
+	}
+	if missing, unknown := l.mismatch(indexed, stored); len(missing) > 0 && len(unknown) > 0 {
+		warnedLayouts.Store(key, true)
+		slog.Warn("flow: FindActors read missing fields as zero; if the class computes them with flow.Convert, declare the state as a map",
+			"class", class, "missing", missing, "unknown", unknown)
+	}
+}
+
+// mismatch returns the declared fields that a state lacks, and its members that are not declared. It ignores
+// markers, and the field whose value an index supplies.
+func (l layout) mismatch(indexed string, stored raw) (missing, unknown []string) {
+	var members map[string]raw
+	fields := schema.Fields(l.state)
+	if len(fields) == 0 || unmarshal(stored, &members) != nil {
+		return nil, nil
+	}
+	for _, f := range fields {
+		name := spelling(members, f.Name)
+		if members[name] == nil && f.Name != indexed {
+			missing = append(missing, f.Name)
+		}
+		delete(members, name)
+	}
+	maps.DeleteFunc(members, func(_ string, value raw) bool { return bytes.Contains(value, []byte(movedTag)) })
+	return missing, slices.Sorted(maps.Keys(members))
 }

@@ -122,3 +122,22 @@ func TestFailuresNameWhatDoesNotFit(t *testing.T) {
 		}
 	}
 }
+
+func TestLookupsWarnAboutUnconvertedStates(t *testing.T) {
+	l := layout{state: reflect.TypeFor[fahrenheit]()}
+	for _, test := range []struct {
+		indexed, state string
+		warns          bool
+	}{
+		{"x", `{"c":100}`, true},
+		{"f", `{"c":100}`, false},
+		{"x", `{"F":1,"other":1}`, false},
+		{"x", `{"c":{"$flow.moved":"f"}}`, false},
+		{"x", `{}`, false},
+	} {
+		l.warnIfUnconverted(t.Name(), test.indexed, raw(test.state))
+		if _, warned := warnedLayouts.LoadAndDelete(layoutKey{l.state, t.Name()}); warned != test.warns {
+			t.Errorf("%+v: warned is %t", test, warned)
+		}
+	}
+}

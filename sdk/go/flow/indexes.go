@@ -142,7 +142,7 @@ func findPage(ctx context.Context, c *Client, request object, page any) error {
 // An error ends the iteration. It is [ErrInvalid] if the field has no index.
 //
 // [Convert] applies only in a program that serves the class. In any other, declare S as a map, because
-// an actor has its former fields until its next write.
+// an actor has its former fields until its next write. It logs a warning if a state looks like that.
 func FindActors[S any](ctx context.Context, c *Client, class string, l Lookup) iter.Seq2[Entry[string, S], error] {
 	const firstPage, maxPage = 100, 1000
 	return func(yield func(Entry[string, S], error) bool) {
@@ -160,6 +160,7 @@ func FindActors[S any](ctx context.Context, c *Client, class string, l Lookup) i
 					break
 				}
 				l.fill(&e.Value, found.IndexValue)
+				layoutOf(reflect.TypeFor[S](), class).warnIfUnconverted(class, l.Field, raw(found.State))
 				if !yield(e, nil) || left == 1 {
 					return
 				}
