@@ -34,6 +34,24 @@ func KnownChild(ctx *apply.Context, parent, id messages.CallID) bool {
 	return Known(ctx, id)
 }
 
+// DeadLetterID returns an unused ID for a plain method's call, if its own ID belongs to a call from before
+// the deduplication window. The method's key may have been reused since, or a restored partition may have
+// resent the call. Only the user can tell, so the call must neither run nor be dropped.
+func DeadLetterID(ctx *apply.Context, m *messages.SendCall) (id messages.CallID, ok bool) {
+	if _, timed := messages.CallIDFrom(m.Call.Parent).Milliseconds(); timed || m.Step != nil || ctx.Partition.Level < messages.LevelDirectSteps {
+		return id, false
+	}
+	id = messages.CallIDFrom(m.Call.Id)
+	place, stored := call.Find(ctx.Tx, id)
+	if !stored || ctx.Gaps().Due(call.At(ctx.Tx, place).Received, apply.Remembered.Microseconds()) > ctx.Now {
+		return id, false
+	}
+	for Known(ctx, id) {
+		id = messages.ChildID(id, nil, nil, 0, ctx.Group)
+	}
+	return id, true
+}
+
 // IsForeign reports whether the call with a known ID will never report its end for the given step.
 func IsForeign(ctx *apply.Context, id messages.CallID, step *messages.Step) bool {
 	if step == nil || ctx.Partition.Level < messages.LevelDirectSteps {

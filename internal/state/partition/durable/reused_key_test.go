@@ -36,6 +36,22 @@ func TestReusedKeyOfAMethodSendsItsCallAgain(t *testing.T) {
 	}
 }
 
+func TestMethodsCallFromAnotherPartitionIsADeadLetterIfItsIDIsInUse(t *testing.T) {
+	m := &messages.SendCall{Call: EnqueueOf("A", "child")}
+	m.Call.Parent = messages.NewCallID("parent", FarPartition, 0).Bytes()
+	for level, reasons := range map[uint32][]string{messages.LevelDirectSteps - 1: nil, messages.LevelDirectSteps: {calls.ReasonIDInUse, calls.ReasonIDInUse}} {
+		w := worldAt(t, level)
+		w.Ok(Starts(w.Do(m))[0])
+		w.Do(m) // a duplicate
+		w.WantDead()
+		w.After(2 * day)
+		for range 2 {
+			want(t, "starts", len(Starts(w.Do(m))), 0)
+		}
+		w.WantDead(reasons...)
+	}
+}
+
 func TestParentInAnotherPartitionIsToldThatAnIDIsInUse(t *testing.T) {
 	e := EnqueueOf("A", "child")
 	e.Flowparent = messages.NewCallID("parent", FarPartition, 0).Bytes()

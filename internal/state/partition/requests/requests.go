@@ -88,6 +88,9 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	if isStep := m.Step.GetClosure() != nil; isStep && calls.KnownChild(ctx, messages.CallIDFrom(m.Call.Parent), id) || !isStep && calls.Known(ctx, id) {
 		if calls.IsForeign(ctx, id, m.Step) {
 			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
+		} else if unused, ok := calls.DeadLetterID(ctx, m); ok {
+			m.Call.Id = unused.Bytes()
+			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
 		}
 		return
 	}
