@@ -64,8 +64,11 @@ func TestRecoveryAsksOnlyChangedQuestionsAgain(t *testing.T) {
 	hasWords(t, deploy("100"), "was paused, and this command has resumed it")
 
 	out := cli("rerun --from 3 " + rerun)
-	for _, words := range []string{"drops answers to approved, paid", "reuses answers to address", "key still leads to the original", "--state failed --from STEP"} {
+	for _, words := range []string{"drops answers to approved, paid", "reuses answers to address", "key still leads to the original"} {
 		hasWords(t, out, words)
+	}
+	if strings.Contains(out, "--state failed") {
+		t.Errorf("rerun recommends a repair that would skip the call:\n%s", out)
 	}
 	const upgrade = "workflow upgrade -s shop.order "
 	hasWords(t, cli(upgrade+"--state failed --from price --dry-run"), "address (1 call), approved (1 call), paid (1 call) would be reused, even if")

@@ -60,6 +60,16 @@ func (c *Class) convertsFrom(field string) bool {
 	return slices.ContainsFunc(c.state.Conversions, func(v conversion) bool { return v.From == field })
 }
 
+// convertedName returns the name of a field after all conversions.
+func (c *Class) convertedName(field string) string {
+	for _, v := range c.state.Conversions {
+		if v.From == field {
+			field = v.To
+		}
+	}
+	return field
+}
+
 func (c *Class) changesFrom(old *Class) []Change {
 	w := newWalk(c.name, old.state.document, c.state.document)
 	w.noun, w.typeRemedy = "field", "accept the old values too, or convert them to a field with a new name"
@@ -78,7 +88,12 @@ func (c *Class) changesFrom(old *Class) []Change {
 	for _, name := range sortedKeys(old.state.Properties) {
 		path, was := []string{name}, old.state.Properties[name]
 		switch _, isMap := c.state.Maps[name]; {
-		case was == nil || moved[name] || c.convertsFrom(name):
+		case was == nil || moved[name]:
+		case c.convertsFrom(name):
+			if to := c.convertedName(name); !was.hasZeroDefault() || !c.state.Properties[to].hasZeroDefault() {
+				w.add(Behavior, path, "is converted, but actors that have not stored it get the default of "+to,
+					fmt.Sprintf("make sure that the default of %s equals the converted default of %s", to, name))
+			}
 		case c.state.Properties[name] != nil:
 			w.member(path, was, c.state.Properties[name])
 		case isMap:

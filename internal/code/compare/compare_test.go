@@ -80,6 +80,25 @@ func TestFieldsMapsAndConversions(t *testing.T) {
 	}
 }
 
+func TestDefaultsOfConvertedFields(t *testing.T) {
+	const warning = "get the default of c"
+	for _, test := range [][3]string{
+		{`'default':5`, `0`, warning}, {`'default':0`, `10`, warning}, {`'default':0`, `'0.00'`, ""}, {`'default':null`, `[]`, ""}, {``, `0`, ""},
+	} {
+		after := class(`'properties':{'c':{'default':` + test[1] + `}},'x-convert':[{'from':'a','to':'b'},{'from':'b','to':'c'}]`)
+		expect(t, class(`'properties':{'a':{`+test[0]+`}}`), after, test[2])
+		expect(t, after, after, "")
+	}
+}
+
+func TestARenamedNestedFieldNeedsAConversion(t *testing.T) {
+	const outer = `'properties':{'a':{'type':'object','properties':`
+	got := Versions(class(outer+`{'x':INT}}}`), class(outer+`{'y':INT}}}`))
+	if len(got) != 1 || !strings.HasPrefix(got[0].Remedy, "if you renamed it, convert the outer field") {
+		t.Errorf("got %v, want the advice to convert the outer field", got)
+	}
+}
+
 func TestIndexesNeedFields(t *testing.T) {
 	const typed, untyped = `'properties':{'status':TEXT}`, `'properties':{'status':{'type':'string','x-inferred':true}}`
 	for _, test := range [][3]string{

@@ -64,6 +64,15 @@ func (s *schema) isAny() bool {
 	return s == nil || s.Type == nil && s.Ref == "" && len(s.Enum)+len(s.AnyOf) == 0 || s.Inferred && s.typeName() == "null"
 }
 
+// hasZeroDefault reports whether the default is absent, empty or zero. A decimal's default is a string.
+func (s *schema) hasZeroDefault() bool {
+	if s == nil {
+		return true
+	}
+	text := string(s.Default)
+	return strings.Trim(text, `"0.`) == "" || slices.Contains([]string{"null", "false", "[]", "{}"}, text)
+}
+
 // maxAlternatives limits the members of a union, which can refer to itself.
 const maxAlternatives = 256
 

@@ -10,7 +10,7 @@ import (
 
 const (
 	removed      = "was removed, so the code ignores its stored values"
-	nestedRemedy = "if you renamed it, keep its stored name, or convert the outer field"
+	nestedRemedy = "if you renamed it, convert the outer field to a field with a new name, or in Go keep its tag"
 
 	// maxSteps limits the pairs of types that one walk compares. Unions of classes multiply them.
 	maxSteps = 10_000

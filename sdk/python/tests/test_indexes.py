@@ -39,7 +39,7 @@ class AnyLanguage:
         self.assertEqual(search("due", start="", stop="2027-02", reverse=True, limit=2), ids[7:5:-1])
         self.assertEqual((search("due", start=2), search("due", stop="10"), search("due", start=2, stop="é")), (ids[3:5], ids[5:6], []))
         for side in ("start", "stop"):
-            self.assertRaisesRegex(Refused, "integer attribute", list, find_actors(CLASS, "due", **{side: decimal.Decimal(5)}))
+            self.assertRaisesRegex(Refused, "integer attribute", find_actors, CLASS, "due", **{side: decimal.Decimal(5)})
         self.assertEqual(list(find_actors(CLASS, "due", decimal.Decimal(10)))[0][0], ids[6])
         self.assertEqual(search("due", limit=0), [])
         self.assertEqual(list(find_actors(CLASS, "status", "paid")), [("list", {"status": "paid", "due": [1]})])
@@ -119,6 +119,15 @@ class Locally(AnyLanguage, unittest.TestCase):
             early = datetime.datetime(2027, 1, 1, tzinfo=datetime.timezone.utc)
             for attribute, start, want in (("price", decimal.Decimal(2), "ab"), ("price", 10, "b"), ("price", "2", "a"), ("at", early, "ab"), ("at", "2027", "ba")):
                 self.assertEqual("".join(id for id, _ in find_actors(Sale, attribute, start=start)), want, start)
+            with self.assertLogs("elasticcode") as logs:
+                for limit in range(3):
+                    self.assertEqual(len(list(find_actors(Sale, "price", start=decimal.Decimal(2), limit=limit))), limit)
+                find_actors(Sale, "at", reverse=True)
+                self.assertEqual(logs.output, [])
+                for _ in range(2):
+                    self.assertEqual(list(find_actors(Sale, "price", decimal.Decimal("9.50"))), [])
+                    self.assertEqual(next(find_actors(Sale, "price", reverse=True, limit=1))[0], "a")
+            self.assertEqual(["price as text" in line for line in logs.output], [True, True])
 
     def test_an_attribute_that_is_never_stored_is_refused(self):
         for index, text in (("_private", "public"), ("a.b", "top level"), ("total", "not stored"), (list("abcdefghi"), "limit 8")):

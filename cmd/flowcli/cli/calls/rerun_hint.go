@@ -37,12 +37,18 @@ func rerunHint(net *client.Client, call *messages.CallInfo) string {
 		}
 		return previews[0].Error.Reason
 	}
-	return "flowcli workflow show " + call.Id + " shows the call's turns; after a fix, spawn the code and run: flowcli rerun " + call.Id + RepairHint(call)
+	return "flowcli workflow show " + call.Id + " shows the call's turns; after a fix, spawn the code and run: flowcli rerun " + call.Id + RepairHint(ctx, net, call)
 }
 
 // RepairHint returns a clause that recommends a repair for a failed durable call, or "" if none applies.
-func RepairHint(call *messages.CallInfo) string {
+func RepairHint(ctx context.Context, net *client.Client, call *messages.CallInfo) string {
 	if view.CallState(call) != "failed" {
+		return ""
+	}
+	if info, err := net.Network(ctx); err != nil || info.FeatureLevel < messages.LevelJournalChecks {
+		return ""
+	}
+	if whole, err := net.GetCall(ctx, call.Id, true); err != nil || whole.Again != "" { // a repair skips a call that has a rerun
 		return ""
 	}
 	return "; to rerun failed calls with their keys and answers, use `flowcli workflow upgrade -s " + call.Socket + " --state failed --from STEP --ask-again`"

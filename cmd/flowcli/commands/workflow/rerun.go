@@ -63,7 +63,7 @@ flowcli workflow rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '
 			c.Notef("%s", sent.Warning)
 		}
 		if call.GetKind().Durable() && call.Workflow == "" {
-			noteRerun(c, call, sent, *askAgain)
+			noteRerun(c, sent, *askAgain)
 		}
 		if *wait || cmd.Flag("timeout").Changed {
 			call, err := calls.AwaitWorkflow(cmd.Context(), c, net, sent.Id, *timeout)

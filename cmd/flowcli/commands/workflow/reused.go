@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
-	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
@@ -53,9 +52,9 @@ func reuseCondition(askAgain bool) string {
 }
 
 // noteRerun reports what the rerun of a durable call has of its original.
-func noteRerun(c *cli.CLI, original *messages.CallInfo, sent *messages.SubmitResponse, askAgain bool) {
+func noteRerun(c *cli.CLI, sent *messages.SubmitResponse, askAgain bool) {
 	if len(sent.ReusedAnswers) > 0 {
 		c.Notef("the rerun reuses answers to %s%s", strings.Join(sent.ReusedAnswers, ", "), reuseCondition(askAgain))
 	}
-	c.Notef("an idempotency key still leads to the original call%s", calls.RepairHint(original))
+	c.Notef("if you submitted the call with an idempotency key, that key still leads to the original call")
 }

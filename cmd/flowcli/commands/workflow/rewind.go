@@ -104,7 +104,7 @@ func (r *rewinder) one(ctx context.Context, net *client.Client, id string) error
 		t.add(plan)
 		r.c.Notef("%s", r.forecast(t))
 	case plan.GetSkipped() && view.HasEnded(journal.Call):
-		return messages.Errorf(messages.Conflict, "rewind", "call "+id, "the call has already ended").WithHint("to repeat its work in a new call, use flowcli rerun %s --from TURN%s", id, calls.RepairHint(journal.Call))
+		return messages.Errorf(messages.Conflict, "rewind", "call "+id, "the call has already ended").WithHint("to repeat its work in a new call, use flowcli rerun %s --from TURN%s", id, calls.RepairHint(ctx, net, journal.Call))
 	case r.c.Structured():
 		return r.c.WriteDocument(view.CallDocument(journal.Call))
 	case plan.GetTurn() == 0:

@@ -139,6 +139,9 @@ func centsOf(l *messages.IndexLoader, state string) string {
 	if fields.Cents == nil && fields.Dollars != nil && len(l.GetSources()) > 0 {
 		return string(fields.Dollars) + "00"
 	}
+	if len(fields.Cents) > 0 && fields.Cents[0] == '{' { // a marker
+		return l.GetInitial()
+	}
 	return cmp.Or(string(fields.Cents), l.GetInitial())
 }
 
@@ -261,6 +264,18 @@ func TestAnIndexWithMovedValuesIsUnavailable(t *testing.T) {
 	w.Do(stateChange("ada", `{"dollars":2,"cents":{"$flow.moved":"dollars"}}`))
 	w.Do(stateChange("bob", `{"dollars":{"note":"$flow.moved"}}`))
 	wantFound(w, "dollars", "2", "ada")
+}
+
+func TestAnUnassignedFieldThatIsConvertedBackHasItsDefault(t *testing.T) {
+	w := valueWorld(t)
+	w.Do(stateChange("ada", `{"cents":{"$flow.moved":"dollars"}}`))
+	d := centsIndex(w, "", "dollars")
+	d.DefaultValue = "5"
+	configureIndexes(w, d)
+	finishLoad(w, nextLoad(w), d.Loader, "")
+	wantFound(w, "cents", "5", "ada")
+	w.Do(stateChange("ada", `{"cents":6}`))
+	wantFound(w, "cents", "5")
 }
 
 func TestImportedActorsExchangeValuesOnlyIfAllStayUnique(t *testing.T) {

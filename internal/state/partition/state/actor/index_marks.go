@@ -81,8 +81,10 @@ func IsAbsent(stored []byte) bool { return stored == nil || MovedTo(stored) != "
 // Value returns the JSON by which the index has an existing actor. stored is from StoredValues.
 func (x Index) Value(view kv.View, actor string, stored []byte) []byte {
 	if (x.Loader.Exists() || x.Rescanning) && IsAbsent(stored) {
-		if loaded, _ := x.Note(view, Loaded, actor); loaded != "" {
+		if loaded, isLoaded := x.Note(view, Loaded, actor); loaded != "" {
 			return []byte(loaded)
+		} else if isLoaded {
+			return []byte(x.Default)
 		}
 	}
 	if stored == nil {
@@ -109,6 +111,9 @@ func (x Index) Needs(state, stored []byte) (inputs []byte, needed bool) {
 		if to := MovedTo(value); value != nil && to != x.Attribute && !slices.Contains(x.Loader.Sources, to) {
 			inputs = codec.Text(codec.Text(inputs, source), string(value))
 		}
+	}
+	if inputs == nil && slices.Contains(x.Loader.Sources, MovedTo(stored)) { // the code converts back a field that has no value
+		inputs = codec.Text(codec.Text(inputs, x.Attribute), string(stored))
 	}
 	return inputs, inputs != nil || stored == nil && (x.Loader.Constructed || isUnmarked)
 }
