@@ -34,6 +34,7 @@ var layers = []layer{
 	// Servers and clients share these libraries.
 	{name: "formats", imports: "messages", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
 		internal/code/compare internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
+	{name: "annotation", folders: "internal/code/annotation", imports: "messages formats"},
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
@@ -46,8 +47,8 @@ var layers = []layer{
 
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery"},
-	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats query export"},
-	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob contract formats gosdk"},
+	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation query export"},
+	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob contract formats annotation gosdk"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
 	{name: "client", folders: "client", imports: "messages goroutines discovery"},

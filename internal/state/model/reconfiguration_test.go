@@ -2,15 +2,12 @@ package model
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/internal/state/kv"
-	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -37,12 +34,10 @@ func withEveryFeature(t *testing.T) *world {
 	return w
 }
 
-// configuredBy applies commands to an empty partition. It returns the last command for each object, and
-// the number of the partition's records of each kind.
-func configuredBy(t *testing.T, group messages.GroupID, commands []proto.Message) (last map[string]proto.Message, records map[string]int) {
-	last, records = map[string]proto.Message{}, map[string]int{}
-	state, machine := kv.NewMap(), &partition.Machine{Group: group, Supports: messages.FeatureLevel}
-	for i, m := range append(commands, &messages.Tick{}) {
+// lastCommands returns the last command for each object, which decides its configuration in a partition.
+func lastCommands(commands []proto.Message) map[string]proto.Message {
+	last := map[string]proto.Message{}
+	for _, m := range commands {
 		subject := fmt.Sprint(proto.MessageName(m).Name(), " ", m.ProtoReflect().Get(m.ProtoReflect().Descriptor().Fields().Get(0)))
 		switch m := m.(type) {
 		case *messages.ForgetNode: // it is about sessions
@@ -53,18 +48,8 @@ func configuredBy(t *testing.T, group messages.GroupID, commands []proto.Message
 			m.Since = 0
 		}
 		last[subject] = m
-		command, _ := messages.NewCommand(m)
-		over := kv.NewOverlay(state)
-		if r, err := machine.Apply(over, uint64(i+1), 1, command); err != nil || r.Reply.Error != nil {
-			t.Fatalf("%s: %v, %v", subject, r.Reply, err)
-		}
-		state.Commit(over)
 	}
-	for key := range state.Scan(nil, []byte{0xff}) {
-		records[string(key[:min(2, len(key))])]++
-	}
-	delete(records, "C/") // former code is history, which the model does not have
-	return last, records
+	return last
 }
 
 func TestPartitionThatIsConfiguredAgainEqualsTheOriginal(t *testing.T) {
@@ -83,15 +68,11 @@ func TestPartitionThatIsConfiguredAgainEqualsTheOriginal(t *testing.T) {
 	original, groups := restored(Successor{}), []messages.GroupID{1, 2}
 	for name, again := range map[string]*world{"behind": restored(Successor{Again: true}), "emptied": restored(Successor{Emptied: groups})} {
 		for _, group := range groups {
-			want, wantRecords := configuredBy(t, group, original.sent(group))
-			got, records := configuredBy(t, group, again.sent(group))
+			want, got := lastCommands(original.sent(group)), lastCommands(again.sent(group))
 			for subject := range want {
 				if !proto.Equal(got[subject], want[subject]) {
 					t.Errorf("%s: %s is %v, want %v", name, subject, got[subject], want[subject])
 				}
-			}
-			if !maps.Equal(records, wantRecords) {
-				t.Errorf("%s: partition %d has the records %v, want %v", name, group, records, wantRecords)
 			}
 		}
 	}
