@@ -223,6 +223,9 @@ func runRandomProgram(t *testing.T, s *subject, seed uint64, loss float64) (tran
 		if done.Outcome != messages.Outcome_SUSPENDED {
 			return transcript, done.Outcome, j.misses
 		}
+		if len(j.turns) > 0 { // a new round has none
+			j.turns[len(j.turns)-1].Accepted = done.Changes.Accepted
+		}
 		if err := w.record(done.Changes); err != nil {
 			t.Fatalf("seed %d, loss %v, turn %d: %v\n%s", seed, loss, len(transcript), err, text)
 		}

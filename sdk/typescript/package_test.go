@@ -13,7 +13,11 @@ func TestClient(t *testing.T) {
 		t.Skip("SKIPPED: there is no Node.js")
 	}
 	// The files are copied, so that Go's test cache sees when they change.
-	dir := t.TempDir()
+	root := t.TempDir()
+	if err := os.CopyFS(root+"/internal/worker/nodejs", os.DirFS("../../internal/worker/nodejs")); err != nil {
+		t.Fatal(err)
+	}
+	dir := root + "/sdk/typescript"
 	if err := os.CopyFS(dir, Package); err != nil {
 		t.Fatal(err)
 	}
