@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,10 +23,11 @@ import (
 	"github.com/elasticcode/flow/sdk/go/flow"
 )
 
+const operations = 2000 // in each round
+
 var (
-	baseline   = flag.String("baseline", "", "a checkout of release 0.5.0, for BenchmarkReads")
-	operations = flag.Int("operations", 2000, "operations in each round of BenchmarkReads")
-	serveLoads = flag.Bool("serve-loads", false, "makes BenchmarkReads run the loads that its input names")
+	baseline   = os.Getenv("BASELINE")          // a checkout of release 0.5.0
+	serveLoads = os.Getenv("SERVE_LOADS") != "" // run the loads that the input names
 )
 
 // concurrently calls op with the numbers below n.
@@ -133,7 +133,7 @@ func cpuTime() time.Duration {
 
 // cost returns the CPU microseconds of each operation of a load, including those of its caller.
 func (r *readBench) cost(load string) float64 {
-	client, op, n, prefix, actors := r.Client, readActor, *operations, "", 1000
+	client, op, n, prefix, actors := r.Client, readActor, operations, "", 1000
 	if strings.Contains(load, "http") {
 		client = r.overHTTP
 	}
@@ -166,7 +166,7 @@ func (r *readBench) countActivations() float64 {
 // writerP99 returns the 99th percentile of a writer's latency, while others read its actor without a pause.
 func (r *readBench) writerP99(readers int) float64 {
 	var done atomic.Bool
-	latencies := make([]time.Duration, *operations/10)
+	latencies := make([]time.Duration, operations/10)
 	concurrently(readers+1, readers+1, func(caller int) {
 		for caller < readers && !done.Load() {
 			readActor(r.Client, "0")
@@ -184,7 +184,7 @@ func (r *readBench) writerP99(readers int) float64 {
 
 // launchBaseline starts this benchmark in the older release, and returns its method cost.
 func launchBaseline(b *testing.B) (cost func(load string) float64) {
-	root, replaced := must(filepath.Abs(*baseline)), map[string]string{}
+	root, replaced := must(filepath.Abs(baseline)), map[string]string{}
 	dir, program, overlay := filepath.Join(root, "sdk/go/flownode"), filepath.Join(root, "bin/reads.test"), filepath.Join(b.TempDir(), "overlay.json")
 	for _, name := range []string{"export_test.go", "reads_benchmark_test.go"} {
 		replaced[filepath.Join(dir, name)] = must(filepath.Abs(name))
@@ -195,7 +195,8 @@ func launchBaseline(b *testing.B) (cost func(load string) float64) {
 	if out, err := build.CombinedOutput(); err != nil {
 		b.Fatalf("%v: %s", err, out)
 	}
-	c := exec.Command(program, "-test.run=^$", "-test.bench=^BenchmarkReads$", "-test.benchtime=1x", "-serve-loads", fmt.Sprint("-operations=", *operations))
+	c := exec.Command(program, "-test.run=^$", "-test.bench=^BenchmarkReads$", "-test.benchtime=1x")
+	c.Env = append(os.Environ(), "SERVE_LOADS=1")
 	c.Stderr = os.Stderr
 	input, output := must(c.StdinPipe()), bufio.NewScanner(must(c.StdoutPipe()))
 	must(0, c.Start())
@@ -217,14 +218,14 @@ var originalEnvironment = os.Environ()
 // BenchmarkReads compares the CPU time of actors' methods with that of stored calls in release 0.5.0.
 // It reports the median round.
 func BenchmarkReads(b *testing.B) {
-	if *serveLoads {
+	if serveLoads {
 		for r, input := newReadBench(b), bufio.NewScanner(os.Stdin); input.Scan(); {
 			fmt.Println("cost", r.cost(input.Text()))
 		}
 		return
 	}
-	if *baseline == "" {
-		b.Skip("it needs the flag -baseline")
+	if baseline == "" {
+		b.Skip("it needs the variable BASELINE")
 	}
 	oldCost, r, rounds := launchBaseline(b), newReadBench(b), map[string][]float64{}
 	add := func(unit string, value float64) { rounds[unit] = append(rounds[unit], value) }
@@ -235,7 +236,7 @@ func BenchmarkReads(b *testing.B) {
 				before := logEntries(b, r.Address())
 				add(load+"-ratio", r.cost(load)/old)
 				if load == "read" {
-					add("entries/read", (logEntries(b, r.Address())-before)/float64(*operations))
+					add("entries/read", (logEntries(b, r.Address())-before)/float64(operations))
 				}
 			}
 		}
