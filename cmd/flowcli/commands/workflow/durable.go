@@ -114,6 +114,7 @@ All these forms reuse answers. With --ask-again, a changed question needs a new 
 		return upgradeMany(cmd.Context(), c, net, wanted, timeout.Value)
 	})
 	cmd.Args = cobra.MatchAll(cmd.Args, rewind.checkFlags)
+	cmd.PreRun = rewind.warnOfIgnoredFlags
 	return cmd
 }
 

@@ -47,13 +47,16 @@ func (r *rewinder) checkFlags(cmd *cobra.Command, _ []string) error {
 			return err
 		}
 	}
-	if len(r.ran) > 1 {
-		r.c.Notef("warning: only the last --ran applies; to select several releases of one step, use --ran STEP=CODE,CODE")
-	}
 	if r.from == "" && ((r.dryRun || r.askAgain) && len(r.ran) == 0 || cmd.Flag("from").Changed) {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a rewind or a dry run needs --from with the name of a socket or step")
 	}
 	return nil
+}
+
+func (r *rewinder) warnOfIgnoredFlags(*cobra.Command, []string) {
+	if len(r.ran) > 1 {
+		r.c.Notef("warning: only the last --ran applies; to select several releases of one step, use --ran STEP=CODE,CODE")
+	}
 }
 
 func (r *rewinder) request(id string, dryRun, skipCurrent bool) *messages.RewindRequest {
