@@ -130,8 +130,10 @@ func (f Frame) Call() Call {
 }
 
 // Elements splits a valid JSON array that is not empty. It is several times as fast as decoding it.
-func Elements(array []byte) [][]byte {
-	elements := make([][]byte, 0, 4)
+func Elements(array []byte) [][]byte { return AppendElements(make([][]byte, 0, 4), array) }
+
+// AppendElements is like [Elements], but appends to a slice.
+func AppendElements(elements [][]byte, array []byte) [][]byte {
 	start, depth := 1, 0
 	for i := 1; i < len(array)-1; i++ {
 		switch array[i] {
