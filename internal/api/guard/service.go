@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,11 @@ import (
 
 // tokenTTL is how long a token lasts after its last use, unless it was made for a fixed time.
 const tokenTTL = 90 * 24 * time.Hour
+
+// lifetime converts milliseconds to a duration of at most 292 years, because a longer one would overflow.
+func lifetime(ms int64) time.Duration {
+	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
 
 // Service serves flow.v1.Access.
 func (g *Guard) Service() messagesconnect.AccessHandler { return service{g} }
@@ -247,7 +253,7 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 	sum := sha256.Sum256([]byte(secret))
 	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description, Oidc: kind == oidcToken}
 	if m.Lifetime >= 0 {
-		life := time.Duration(m.Lifetime) * time.Millisecond
+		life := lifetime(m.Lifetime)
 		if life == 0 {
 			life, token.Sliding = tokenTTL, s.level(ctx) >= messages.LevelAccounts
 		}
@@ -321,7 +327,7 @@ func (s service) Invite(ctx context.Context, request *connect.Request[messages.I
 	if s.config.Invites == nil {
 		return nil, noSecret
 	}
-	life := time.Duration(request.Msg.Lifetime) * time.Millisecond
+	life := lifetime(request.Msg.Lifetime)
 	if life <= 0 {
 		life = inviteTTL
 	}
