@@ -251,11 +251,15 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 		name, secret = splitToken(m.Token)
 	}
 	sum := sha256.Sum256([]byte(secret))
+	level, err := s.level(ctx)
+	if err != nil {
+		return nil, err
+	}
 	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description, Oidc: kind == oidcToken}
 	if m.Lifetime >= 0 {
 		life := lifetime(m.Lifetime)
 		if life == 0 {
-			life, token.Sliding = tokenTTL, s.level(ctx) >= messages.LevelAccounts
+			life, token.Sliding = tokenTTL, level >= messages.LevelAccounts
 		}
 		token.Ends = s.config.Now().Add(life).UnixMicro()
 	}
@@ -264,7 +268,7 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 		return nil, err
 	}
 	token.Ends, token.Sliding = ends, token.Sliding && !expires(by)
-	if isRestricted(by) && s.level(ctx) >= messages.LevelTokenParents {
+	if isRestricted(by) && level >= messages.LevelTokenParents {
 		token.Parent = by.Name
 	}
 	create := &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_TOKEN, Owner: u.Name, Spec: &messages.Object_Token{Token: token}}}
