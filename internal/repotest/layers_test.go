@@ -38,6 +38,7 @@ var layers = []layer{
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
+	{name: "failtest", folders: "internal/fault/failtest", imports: "blob"}, // for the tests of all higher layers
 	{name: "contract", folders: "internal/worker/contract", imports: "messages blob"},
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
 	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state"},
@@ -81,7 +82,7 @@ func rules(tests bool) map[string][]string {
 	for i, l := range layers {
 		names := strings.Fields(l.imports)
 		if tests {
-			names = append(names, strings.Fields(l.inTests)...)
+			names = append(names, strings.Fields(l.inTests+" failtest")...)
 		}
 		var folders []string
 		for _, lower := range layers[:i] {
