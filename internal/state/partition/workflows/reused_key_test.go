@@ -1,6 +1,7 @@
 package workflows_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/partition/calls"
@@ -44,5 +45,21 @@ func TestMapMemberFailsIfItsIDIsInUse(t *testing.T) {
 	w.Do(m)
 	if got := w.Is("k", IsFailed).Error.GetMessage(); got != calls.ReasonIDInUse {
 		t.Errorf("the workflow failed with %q", got)
+	}
+}
+
+func TestRerunFindsAReturnedWorkflowWhoseIDWasInUse(t *testing.T) {
+	const outer = `{"pipeline":["emit_one","do_this"]}`
+	p := &planner{WorldAt(t, messages.LevelDirectSteps), map[string]string{"1": `{"map":"fail","over":[7,8],"errors":"finish"}`}, []string{"8"}}
+	step, earlier := messages.StepID(ID("first"), 1, 0, Partition), EnqueueOf("A", "earlier")
+	earlier.Id = messages.StepID(step, 0, 1, Partition).Bytes()
+	p.Ok(Starts(p.Do(earlier))[0])
+	p.run(Starts(p.Do(WorkflowOf(t, "first", outer, "1"))))
+	if got := messages.CallIDFrom(p.GetID(step).Workflow); got != calls.NextID(messages.CallIDFrom(earlier.Id)) {
+		t.Fatalf("the returned workflow has the ID %s", got)
+	}
+	p.broken = nil
+	if got := p.run(rerunOf(p.World, "second", "first", outer, "1", new(messages.Rerun))); !slices.Equal(got, []string{"emit_one1", "fail8", "do_this[7,8]"}) {
+		t.Errorf("the rerun ran %v", got)
 	}
 }
