@@ -3,6 +3,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/binary"
 	"strconv"
 	"strings"
@@ -138,11 +139,7 @@ func AppendElements(elements [][]byte, array []byte) [][]byte {
 	for i := 1; i < len(array)-1; i++ {
 		switch array[i] {
 		case '"':
-			for i++; array[i] != '"'; i++ {
-				if array[i] == '\\' {
-					i++
-				}
-			}
+			i = closingQuote(array, i)
 		case '[', '{':
 			depth++
 		case ']', '}':
@@ -154,6 +151,32 @@ func AppendElements(elements [][]byte, array []byte) [][]byte {
 		}
 	}
 	return append(elements, array[start:len(array)-1])
+}
+
+// closingQuote returns the end of the JSON string that starts at i.
+func closingQuote(text []byte, i int) int {
+	const short = 16 // bytes, for which a loop is faster than a search
+	for end := i + short; i < end; {
+		if i++; text[i] == '"' {
+			return i
+		} else if text[i] == '\\' {
+			i++
+		}
+	}
+	for {
+		n := bytes.IndexByte(text[i+1:], '"')
+		if n < 0 {
+			panic("wire: unterminated JSON string")
+		}
+		i += n + 1
+		escapes := 0
+		for text[i-1-escapes] == '\\' {
+			escapes++
+		}
+		if escapes%2 == 0 {
+			return i
+		}
+	}
 }
 
 // A Response ends an attempt.
