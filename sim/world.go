@@ -91,8 +91,7 @@ type World struct {
 	broken    []Violation  // of promises that the world itself looks at
 	over      bool         // what dies now dies because the run is over
 
-	superseded bool   // a recovered network has replaced this one; see oldServers
-	commitKill *Event // the pending one, or nil
+	superseded bool // a recovered network has replaced this one; see oldServers
 }
 
 // Result is what a run gave.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/bulk"
-	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -179,7 +178,6 @@ func TestSendKeepsEachSocketsOrderAcrossResends(t *testing.T) {
 }
 
 func TestWaitReturnsWhatHasEnded(t *testing.T) {
-	conditions.Skip(t, "the test expects inline results", conditions.Large)
 	s := apitest.Serve(t)
 	s.Quickstart(2)
 	held := &messages.WaitItem{Id: sendItems(s, runItem("sample.hold", "held", "[]"))[0].Id}
@@ -212,7 +210,6 @@ func TestWaitReturnsWhatHasEnded(t *testing.T) {
 }
 
 func TestSingleCallsShareAWait(t *testing.T) {
-	conditions.Skip(t, "the test expects inline results", conditions.Large)
 	s := apitest.Serve(t)
 	s.Quickstart(2)
 	var items []*messages.WaitItem

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -164,13 +163,10 @@ func (s *Service) editOf(ctx context.Context, op string, letter *messages.DeadLe
 	if letter.Message {
 		return edit, target.CheckSize(op, subject, messages.Only(edit.Value))
 	}
-	to, err := s.sockets.Find(ctx, op, letter.Call.Socket)
-	if errors.Is(err, messages.NotFound) || letter.Call.Socket == "" { // a deleted socket has no signature to check
-		return edit, target.CheckSize(op, subject, edit.Arguments)
-	} else if err != nil {
-		return nil, err
+	if to, err := s.sockets.Find(ctx, op, letter.Call.Socket); err == nil {
+		return edit, target.CheckArguments(op, to, edit.Arguments)
 	}
-	return edit, target.CheckArguments(op, to, edit.Arguments)
+	return edit, target.CheckSize(op, subject, edit.Arguments) // a deleted socket has no signature to check
 }
 
 // RedriveDead redrives dead letters with one command per partition, or does a dry run.

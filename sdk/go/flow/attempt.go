@@ -59,14 +59,12 @@ type callContext struct {
 	Maps              []mapInfo
 	Snoozes           int
 	Turn              *turn
-	Step              stepContext
-	sentTags          // for a step, those of its parent
-}
-
-type stepContext struct {
-	Name, Parent, Kind string
-	Request            int
-	sentTags
+	Step              struct {
+		Name, Parent, Kind string
+		Request            int
+		sentTags
+	}
+	sentTags // for a step, those of its parent
 }
 
 type attemptKey struct{}

@@ -25,7 +25,6 @@ func (c *coroutine) start(body func(), failed func(error)) {
 }
 
 func (c *coroutine) root(body func(), failed func(error)) {
-	growStack(0)
 	returned := false
 	defer func() {
 		if recovered := recover(); !c.evicted.Load() {

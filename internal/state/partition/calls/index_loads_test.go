@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/internal/conditions"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
@@ -169,7 +168,6 @@ func nextLoad(w *World) *messages.Start {
 }
 
 func TestLoadedIndexesAgreeWithMethodsOrAreUnavailable(t *testing.T) {
-	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w, r, states := valueWorld(t), rand.New(rand.NewPCG(1, 101)), map[string]string{}
 	d, loaders := centsIndex(w, "7"), map[*messages.Start]*messages.IndexLoader{}
 	configureIndexes(w, d)
@@ -213,7 +211,6 @@ func TestLoadedIndexesAgreeWithMethodsOrAreUnavailable(t *testing.T) {
 }
 
 func TestAFailedLoadIsNamedAndRetried(t *testing.T) {
-	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w, cents := valueWorld(t), &messages.ActorFilter{Attribute: "cents"}
 	w.Do(stateChange("ada", `{"dollars":2}`))
 	d := centsIndex(w, "", "dollars")
@@ -237,7 +234,6 @@ func TestAFailedLoadIsNamedAndRetried(t *testing.T) {
 }
 
 func TestOnlyTheDeclaringCodeLoadsAnIndex(t *testing.T) {
-	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w := valueWorld(t)
 	w.Do(stateChange("ada", "{}"))
 	other := centsIndex(w, "7")
@@ -271,7 +267,6 @@ func TestAnIndexWithMovedValuesIsUnavailable(t *testing.T) {
 }
 
 func TestAnUnassignedFieldThatIsConvertedBackHasItsDefault(t *testing.T) {
-	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w := valueWorld(t)
 	w.Do(stateChange("ada", `{"cents":{"$flow.moved":"dollars"}}`))
 	d := centsIndex(w, "", "dollars")
