@@ -9,6 +9,7 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false)
 # The compiler and linker take about a fifth less time when they collect garbage less often.
 COMPILE  = GOGC=400 $(GO)
+BUILD    = GOGC=400 python3 tools/progress.py $(GO) build -v
 REVISION = $(shell cat VERSION)+$(shell git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
@@ -31,9 +32,9 @@ BABEL = python3 internal/code/nodejs/babel/download.py
 babel:
 	@$(BABEL)
 programs: babel
-	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
+	$(BUILD) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
 bin/sim:
-	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/sim
+	$(BUILD) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/sim
 
 PREFIX ?= $(HOME)/.local
 install: programs ## install flow-node and flowcli into PREFIX/bin, with the aliases flow, pyfi and (if unused) node
@@ -50,8 +51,8 @@ install: programs ## install flow-node and flowcli into PREFIX/bin, with the ali
 demo: programs ## run calls on three nodes and kill one halfway through
 	$(GO) run ./sim/chaos/demo
 
-test: ## run the unit tests, and one journey through each main feature
-check: ## run the rest of CI: drills, browsers, outside servers, linters and the simulator
+test: ## run the core's unit tests, and one journey through each main feature
+check: ## run the rest of CI: other unit tests, drills, browsers, outside servers, linters and the simulator
 long: ## run test and check with every size, seed and drill; use it before a release
 sim: ## replay the saved runs of the deterministic simulator
 
@@ -59,7 +60,7 @@ sim: ## replay the saved runs of the deterministic simulator
 SUITES = test check long test-root sim
 $(SUITES): suites
 	@:
-suites:
+suites: programs
 	@$(STAGES) $(filter $(SUITES),$(MAKECMDGOALS))
 
 stages: ## list the stages of the tests; `make STAGE [ONLY=REGEXP]` runs one

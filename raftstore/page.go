@@ -1,12 +1,10 @@
 package raftstore
 
 import (
-	"encoding/binary"
 	"iter"
+	"strings"
 	"sync"
 	"sync/atomic"
-
-	"github.com/google/btree"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 )
@@ -16,9 +14,13 @@ import (
 // however often it changes. One goroutine writes to a page, at first; then it
 // changes no more. Any number read.
 type page struct {
-	mu    sync.RWMutex // held to add a key, and by readers that look one up
+	mu    sync.RWMutex // held to add or sort keys, and by readers that look one up
 	items map[string]*item
-	order *btree.BTreeG[sorted] // those that were written
+	order keyOrder // those that were written
+
+	// Items and keys live as long as the page, so they are allocated in blocks.
+	spareItems []item
+	keys       strings.Builder
 
 	bytes int   // about what it takes in memory
 	log   int64 // bytes of the entries it has in it
@@ -37,28 +39,6 @@ type item struct {
 	first   version
 }
 
-// sorted is an item with the first 16 bytes of its key, so that most comparisons follow no pointer.
-type sorted struct {
-	high, low uint64
-	*item
-}
-
-func sortable(it *item) sorted {
-	var start [16]byte
-	copy(start[:], it.key)
-	return sorted{binary.BigEndian.Uint64(start[:8]), binary.BigEndian.Uint64(start[8:]), it}
-}
-
-func (a sorted) less(b sorted) bool {
-	switch {
-	case a.high != b.high:
-		return a.high < b.high
-	case a.low != b.low:
-		return a.low < b.low
-	}
-	return a.key < b.key
-}
-
 // version is a value, or that there is none. Its writer alone reads value and
 // gone until the entry that it is of has been applied.
 type version struct {
@@ -72,13 +52,16 @@ const (
 	itemBytes  = 200     // of a key, beside key and value
 	maxRead    = 8 << 10 // larger values that were read are not kept
 	pageDegree = 32
+
+	itemsPerBlock = 64
+	keyBlockBytes = 2 << 10
 )
 
 // newPage has room for so many keys: a map that grows hashes all of them again each time.
 func newPage(keys int) *page {
 	return &page{
 		items: make(map[string]*item, keys), done: make(chan struct{}),
-		order: btree.NewG(pageDegree, sorted.less),
+		order: newKeyOrder(),
 	}
 }
 
@@ -116,15 +99,30 @@ func (p *page) keep(key, value []byte, ok bool) {
 	}
 }
 
+func (p *page) newItem(key []byte) *item {
+	if len(p.spareItems) == 0 {
+		p.spareItems = make([]item, itemsPerBlock)
+	}
+	if p.keys.Cap()-p.keys.Len() < len(key) {
+		p.keys.Reset()
+		p.keys.Grow(max(len(key), keyBlockBytes))
+	}
+	it, start := &p.spareItems[0], p.keys.Len()
+	p.keys.Write(key)
+	it.key, p.spareItems = p.keys.String()[start:], p.spareItems[1:]
+	return it
+}
+
 func (p *page) add(key []byte, index uint64, value []byte, gone, absent bool) *item {
-	it := &item{key: string(key), absent: absent, ordered: index > 0}
+	it := p.newItem(key)
+	it.absent, it.ordered = absent, index > 0
 	it.first.at, it.first.value, it.first.gone = index, value, gone
 	it.now.Store(&it.first)
 	p.bytes += len(key) + len(value) + itemBytes
 	p.mu.Lock()
 	p.items[it.key] = it
 	if it.ordered {
-		p.order.ReplaceOrInsert(sortable(it))
+		p.order.add(it)
 	}
 	p.mu.Unlock()
 	return it
@@ -149,7 +147,7 @@ func (p *page) write(key []byte, index uint64, value []byte, gone bool, absent f
 	if !it.ordered {
 		it.ordered = true
 		p.mu.Lock()
-		p.order.ReplaceOrInsert(sortable(it))
+		p.order.add(it)
 		p.mu.Unlock()
 	}
 	return it
@@ -217,8 +215,15 @@ func (c *cursor) seek() {
 	c.ahead = min(max(1, 4*c.ahead), mostAhead)
 	c.found, c.keys = make([]kv.Write, 0, c.ahead), make([]byte, 0, c.ahead*(len(c.from)+len(c.last)))
 	c.page.mu.RLock()
-	defer c.page.mu.RUnlock()
-	switch order := c.page.order; {
+	if buckets := c.page.order.unsorted(c.from, c.to, c.open); buckets != nil {
+		c.page.mu.RUnlock()
+		c.page.mu.Lock()
+		defer c.page.mu.Unlock()
+		c.page.order.insert(buckets)
+	} else {
+		defer c.page.mu.RUnlock()
+	}
+	switch order := c.page.order.tree; {
 	case !c.back && !c.begun:
 		order.AscendGreaterOrEqual(sortable(&item{key: c.from}), c.take)
 	case !c.back:
@@ -255,21 +260,17 @@ func (c *cursor) take(it sorted) bool {
 // is not told to the store, if that is known to have nothing of the key.
 func (p *page) writes(prefix []byte) iter.Seq[kv.Write] {
 	return func(yield func(kv.Write) bool) {
-		keys := make([]byte, 0, p.keyBytes(len(prefix)))
-		p.order.Ascend(func(it sorted) bool {
+		keys := make([]byte, 0, p.order.keyBytes+p.order.count*len(prefix))
+		for _, it := range p.order.all() {
 			v := it.now.Load()
 			if v.gone && it.absent {
-				return true
+				continue
 			}
 			begin := len(keys)
 			keys = append(append(keys, prefix...), it.key...)
-			return yield(kv.Write{Key: keys[begin:len(keys):len(keys)], Value: v.value, Delete: v.gone})
-		})
+			if !yield(kv.Write{Key: keys[begin:len(keys):len(keys)], Value: v.value, Delete: v.gone}) {
+				return
+			}
+		}
 	}
-}
-
-// keyBytes is how much all keys take with a prefix.
-func (p *page) keyBytes(prefix int) (n int) {
-	p.order.Ascend(func(it sorted) bool { n += prefix + len(it.key); return true })
-	return n
 }

@@ -117,12 +117,16 @@ func judge(all []porcupine.Operation, end int64) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(names, all, judging)
 }
 
+// sentOnceWithin is shorter than any timeout. Until a fault can lose a response, a faster operation was
+// sent once, and has no ghost. Ghosts would explain most stale responses.
+const sentOnceWithin = 100 * time.Millisecond
+
 // operationsOf gives the operations on each name, with those that may have been
 // made besides. Their times are places in the history. An operation that has no
 // outcome may be made at any time behind its beginning, or never.
 func operationsOf(h History) map[string][]porcupine.Operation {
 	all, open := map[string][]porcupine.Operation{}, map[string]porcupine.Operation{}
-	end := int64(len(h))
+	end, lossy := int64(len(h)), false
 	keep := func(op porcupine.Operation) {
 		name := op.Input.(modelChange).name
 		all[name] = append(all[name], op)
@@ -137,6 +141,8 @@ func operationsOf(h History) map[string][]porcupine.Operation {
 	for i, e := range h {
 		f := strings.Fields(e.Line)
 		switch {
+		case f[0] == "event" && f[1] != faultSlowSync, f[0] == "following", e.Line == noteLossy:
+			lossy = true
 		case len(f) == 4 && f[0] == "op":
 			value, _ := strconv.ParseInt(f[1], 10, 64)
 			open[f[1]] = porcupine.Operation{Input: modelChange{do: f[2], name: f[3], value: value}, Call: int64(i)}
@@ -155,7 +161,9 @@ func operationsOf(h History) map[string][]porcupine.Operation {
 			}
 			op.Output = r
 			keep(op)
-			ghost(op)
+			if lossy || e.At-h[op.Call].At > int64(sentOnceWithin) {
+				ghost(op)
+			}
 		}
 	}
 	for _, number := range slices.Sorted(maps.Keys(open)) {

@@ -57,3 +57,15 @@ func TestPlantedViolationsOfTheModelAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALostResponseExplainsARepeatedChange(t *testing.T) {
+	for before, want := range map[string]int{"prepared": 1, "event slowsync n1": 1, "event reset n1": 0, "following 0": 0, noteLossy: 0} {
+		h := History{{Line: before}, {Line: "op 1 create a"}, {Line: "did 1 taken"}}
+		if got := checkModel(h); len(got) != want {
+			t.Errorf("after %q: got %v, want %d violations", before, got, want)
+		}
+		if h[2].At = int64(2 * sentOnceWithin); len(checkModel(h)) > 0 {
+			t.Errorf("after %q, a slow operation may have been repeated", before)
+		}
+	}
+}

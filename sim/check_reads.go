@@ -7,23 +7,40 @@ import (
 	"github.com/elasticcode/flow/sim/audit"
 )
 
-// addReads adds the reads that did not become calls to the observations. It returns a violation for each
-// read whose map did not fit its state.
-func addReads(h History, seen map[messages.CallID]audit.Observation) (broken []Violation) {
-	invoked := map[string]int64{}
+// actorRead is a read that has succeeded. If it became a call, it has no socket or actor.
+type actorRead struct {
+	audit.Observation
+	id     messages.CallID
+	server string // to which it was sent, or "-" if the client could fail over
+}
+
+func readsOf(h History) (reads []actorRead) {
+	invoked, servers := map[string]int64{}, map[string]string{}
 	for _, e := range h {
 		switch f := strings.SplitN(e.Line, " ", 7); f[0] {
 		case "viewing":
-			invoked[f[1]] = e.At
+			invoked[f[1]], servers[f[1]] = e.At, f[2]
 		case "viewed":
 			id, _ := messages.ParseCallID(f[2]) // the node has formatted it
 			o := audit.Observation{Invoked: invoked[f[1]], Returned: e.At, Result: f[6]}
 			if stored := f[5] == "true"; !stored {
 				o.Socket, o.ActorID = f[3], f[4]
 			}
-			seen[id] = o
-		case "misviewed":
-			broken = append(broken, Violation{audit.PromiseLinear, e.At, "during a read," + strings.TrimPrefix(e.Line, f[0])})
+			reads = append(reads, actorRead{o, id, servers[f[1]]})
+		}
+	}
+	return reads
+}
+
+// addReads adds the reads to the observations. It returns a violation for each read whose map did not
+// fit its state.
+func addReads(h History, seen map[messages.CallID]audit.Observation) (broken []Violation) {
+	for _, r := range readsOf(h) {
+		seen[r.id] = r.Observation
+	}
+	for _, e := range h {
+		if problem, ok := strings.CutPrefix(e.Line, "misviewed "); ok {
+			broken = append(broken, Violation{audit.PromiseLinear, e.At, "during a read, " + problem})
 		}
 	}
 	return broken

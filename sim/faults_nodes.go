@@ -17,6 +17,8 @@ const (
 	faultDrift    = "drift"
 	faultLeap     = "leap"
 	faultBootLeap = "boot-leap"
+
+	faultCommitKill = "commit-kill"
 )
 
 // How much, and for how long, at most.
@@ -44,6 +46,9 @@ func nodeFaults() []kind {
 		{faultFlush, "a node crashes while its state store flushes for a snapshot", func(rng *rand.Rand, _ int, e *Event) {
 			e.For = some(rng, faultDown)
 		}, killInFlush},
+		{faultCommitKill, "the next leader to commit a new call crashes before it responds or sends a lease", func(rng *rand.Rand, _ int, e *Event) {
+			e.For = some(rng, faultDown)
+		}, func(w *World, e Event) { w.commitKill = &e }},
 		{faultAway, "a node crashes and stays down until the last fault ends; one at a time", func(*rand.Rand, int, *Event) {}, stayAway},
 		{faultBlackout, "all nodes crash at the same time", func(rng *rand.Rand, _ int, e *Event) {
 			e.Count, e.For = rng.IntN(mostStagger), some(rng, faultDown)
@@ -72,7 +77,7 @@ func nodeFaults() []kind {
 // killNode ends a node at its Count-th next call of the host.
 func killNode(w *World, e Event) {
 	if m := w.machines[e.Node]; m.running && m.dieIn == 0 {
-		m.dieIn, m.downFor = e.Count, int64(e.For)
+		m.dieIn, m.downFor = max(e.Count, 1), int64(e.For)
 	}
 }
 
@@ -106,7 +111,7 @@ func blackout(w *World, e Event) {
 // pauseNode stops a node at its Count-th next call of the host.
 func pauseNode(w *World, e Event) {
 	if m := w.machines[e.Node]; m.running && m.stallIn == 0 {
-		m.stallIn, m.stallFor = e.Count, int64(e.For)
+		m.stallIn, m.stallFor = max(e.Count, 1), int64(e.For)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestMostSeedsOfASwarmTradeCallsForFaults(t *testing.T) {
 	s := Swarm{Base: Options{For: time.Minute, Faults: Kinds(), Buggify: Points()}}
 	var unchanged, faults, faultsAtFullLoad int
 	for seed := range uint64(seeds) {
-		o, full := s.options(seed), s.Base.varied(seed)
+		o, full := s.mixed(seed), s.Base.varied(seed)
 		script, fullScript := scriptOf(o), scriptOf(full)
 		faults += countFaults(script)
 		faultsAtFullLoad += countFaults(fullScript)
@@ -58,7 +58,7 @@ func TestSwarmKeepsTheLoadThatTheUserChose(t *testing.T) {
 	for _, base := range []Options{{Callers: 3}, {Calls: 10}, {Flow: StatefulFlow()}} {
 		base.For, base.Faults = time.Minute, Kinds()
 		for seed := range uint64(10) {
-			if got, want := (Swarm{Base: base}).options(seed), base.varied(seed); !reflect.DeepEqual(got, want) {
+			if got, want := (Swarm{Base: base}).Options(seed), base.varied(seed); !reflect.DeepEqual(got, want) {
 				t.Errorf("seed %d: got %+v, want %+v", seed, got, want)
 			}
 		}

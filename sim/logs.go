@@ -67,7 +67,10 @@ func hostEntry(m *machine, memory api.Memory, stack []uint64) {
 	if v := w.logs.add(group, index, committed{w.lastEntry, m.name, entry}); v != nil {
 		w.broken = append(w.broken, *v)
 	}
-	if first := w.logs[group].entries[index]; w.blobs != nil && group != messages.Meta && first.at == w.lastEntry {
-		w.blobs.apply(group, index, first)
+	if first := w.logs[group].entries[index]; group != messages.Meta && first.at == w.lastEntry {
+		w.killAtCommit(m, entry)
+		if w.blobs != nil {
+			w.blobs.apply(group, index, first)
+		}
 	}
 }

@@ -160,6 +160,7 @@ func checkLogs(logs Logs, h History) (broken []Violation, notes History) {
 		leases := followLog(r.done)
 		broken = append(append(broken, leases.broken...), checkOverlap(leases.fenced, h)...)
 		broken = append(append(broken, checkBalance(leases.losses, h)...), checkSilences(leases.losses, h)...)
+		broken = append(broken, checkCode(leases.events, h)...)
 		broken = append(broken, checkPace(r.done)...)
 		broken = append(broken, checkReleased(r.done, h)...)
 		if err := partition.Check(r.state); err != nil {

@@ -33,7 +33,7 @@ func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) er
 			return Options{}, false
 		}
 		next++
-		return s.options(s.First + uint64(next-1)), true
+		return s.Options(s.First + uint64(next-1)), true
 	}
 	var wait sync.WaitGroup
 	for range max(1, s.Jobs) {
@@ -58,12 +58,22 @@ func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) er
 // fullLoadOneIn is how many seeds there are for each one that keeps the full load.
 const fullLoadOneIn = 7
 
-// options returns the options of a seed. Most seeds get a light run, unless the user has chosen the
+// Options returns the options of a seed's run.
+func (s Swarm) Options(seed uint64) Options {
+	if o, ok := s.Base.focused(seed); ok {
+		return o
+	}
+	return s.mixed(seed)
+}
+
+// hasOwnLoad reports whether the user has chosen the load.
+func (o Options) hasOwnLoad() bool { return o.Flow != nil || o.Callers > 0 || o.Calls > 0 }
+
+// mixed returns a run with random features and faults. Most are light, unless the user has chosen the
 // load. A run that already has a script, such as an outage, stays as it is.
-func (s Swarm) options(seed uint64) Options {
+func (s Swarm) mixed(seed uint64) Options {
 	o := s.Base.varied(seed)
-	loadChosen := s.Base.Flow != nil || s.Base.Callers > 0 || s.Base.Calls > 0
-	if loadChosen || o.Script != nil || stream(seed, "load").IntN(fullLoadOneIn) == 0 {
+	if s.Base.hasOwnLoad() || o.Script != nil || stream(seed, "load").IntN(fullLoadOneIn) == 0 {
 		return o
 	}
 	return o.light()

@@ -91,7 +91,8 @@ type World struct {
 	broken    []Violation  // of promises that the world itself looks at
 	over      bool         // what dies now dies because the run is over
 
-	superseded bool // a recovered network has replaced this one; see oldServers
+	superseded bool   // a recovered network has replaced this one; see oldServers
+	commitKill *Event // the pending one, or nil
 }
 
 // Result is what a run gave.

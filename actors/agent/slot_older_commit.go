@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -19,7 +20,9 @@ type olderReady struct {
 // isOlder reports whether a call needs a different commit than the slot's worker runs. That happens
 // if the code was replaced after the call's workflow or durable call started, or if the call belongs
 // to a canary.
-func (r *loader) isOlder(l *lease) bool { return l.start.Code != nil && l.start.Commit != r.job.commit }
+func (r *loader) isOlder(l *lease) bool {
+	return l.start.Code != nil && l.start.Commit != r.job.commit && !plant.On(plant.SlotIgnoresPin)
+}
 
 // untilOtherCode returns how many calls the worker may hold. A call for an older commit runs alone.
 func (r *loader) untilOtherCode(depth int) int {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"time"
 
@@ -114,7 +115,18 @@ func (p *planner) join(call *messages.Call) (b *batch, position int) {
 // run fetches the batches of a socket until there is none.
 func (p *planner) run(group messages.GroupID, socket string) {
 	for b := p.take(socket); b != nil; b = p.take(socket) {
-		p.fetch(group, b)
+		if p.fetch(group, b); len(b.positions) > 1 {
+			yieldToCallers()
+		}
+	}
+}
+
+// yieldToCallers lets the goroutines that can run join the next batch, because a query costs several
+// times as much as each of its actors. It does not wait if a CPU is idle.
+func yieldToCallers() {
+	const maxYields, maxDelay = 4, time.Millisecond
+	for i, began := 0, time.Now(); i < maxYields && time.Since(began) < maxDelay; i++ {
+		runtime.Gosched()
 	}
 }
 

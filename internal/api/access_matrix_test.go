@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/conditions"
 	rights "github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
@@ -150,6 +151,7 @@ func (r row) inBoth(t *testing.T, check func(s *guarded, want map[string]string)
 // TestMethodAccessMatrix checks each API method against testdata/access.txt, for every caller and protocol,
 // on a closed and an open network.
 func TestMethodAccessMatrix(t *testing.T) {
+	conditions.Skip(t, "the test rewinds the state, so its log cannot be replayed")
 	tested := map[string]bool{}
 	services := messages.File_messages_api_proto.Services()
 	for _, row := range readRows(t, "testdata/access.txt") {

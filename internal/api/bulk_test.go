@@ -14,6 +14,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/bulk"
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -178,6 +179,7 @@ func TestSendKeepsEachSocketsOrderAcrossResends(t *testing.T) {
 }
 
 func TestWaitReturnsWhatHasEnded(t *testing.T) {
+	conditions.Skip(t, "the test expects inline results", conditions.Large)
 	s := apitest.Serve(t)
 	s.Quickstart(2)
 	held := &messages.WaitItem{Id: sendItems(s, runItem("sample.hold", "held", "[]"))[0].Id}
@@ -210,6 +212,7 @@ func TestWaitReturnsWhatHasEnded(t *testing.T) {
 }
 
 func TestSingleCallsShareAWait(t *testing.T) {
+	conditions.Skip(t, "the test expects inline results", conditions.Large)
 	s := apitest.Serve(t)
 	s.Quickstart(2)
 	var items []*messages.WaitItem

@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -30,6 +31,7 @@ var callOf = regexp.MustCompile(`CALL ([\w-]+)`)
 // and compares the answer: the same fields with the same values, but for those
 // that differ from run to run.
 func TestExamplesOfTheDocumentAreTrue(t *testing.T) {
+	conditions.Skip(t, "the test expects inline results", conditions.Large)
 	s := apitest.Serve(t, func(c *api.Config) { c.SQL = sqlite.Select })
 	s.RaiseLevel()
 	text, err := os.ReadFile(document)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/fault/failtest"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
@@ -56,6 +57,12 @@ func TestSweepKeepsOnlyTheCodeThatWorkflowsNeed(t *testing.T) {
 			t.Fatalf("versions %v are archived and %v are pinned, want %d of each", h.Archived, h.Pinned, want)
 		}
 	}
+	// A failed read must not make the pinned version seem unused.
+	failtest.Each(t, func(r *failtest.Run) error {
+		sweeper := n.newCodeSweeper()
+		sweeper.Router = routerFailingIn(r, n)
+		return r.Reported(sweeper.SweepPartition(ctx, group, n.replicas.Get(group)))
+	})
 	sweep(1)
 	must(client.Ask(ctx, c, messagesconnect.WorkflowsClient.Answer, &messages.AnswerRequest{Id: waiting.Id, Event: "go"}))
 	if got := outcomeOf(client.Ask(ctx, c, messagesconnect.TasksClient.Result, &messages.ResultRequest{Id: waiting.Id})); got != "0" {

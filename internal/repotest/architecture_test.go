@@ -163,6 +163,14 @@ func TestOnlyMainImportsCommandFamilies(t *testing.T) {
 // what several services share, and know none of them.
 var servicesOfTheAPI = []string{"bulk", "calls", "tasks", "letters", "objects", "stream", "listen", "journals", "keyed", "webhooks", "erasures"}
 
+func TestOnlyHarnessesImportConditions(t *testing.T) {
+	for _, p := range list(t, "./internal/...", "./actors/...") {
+		if slices.Contains(p.Imports, modulePath+"/internal/conditions") && !strings.HasSuffix(p.ImportPath, "test") {
+			t.Errorf("%s imports internal/conditions, which is for tests", p.short())
+		}
+	}
+}
+
 func TestOnlyTestsServeTheAPIInMemory(t *testing.T) {
 	for _, p := range list(t, "./...") {
 		if slices.Contains(p.Imports, modulePath+"/internal/api/apitest") {

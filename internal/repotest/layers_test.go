@@ -25,11 +25,12 @@ var layers = []layer{
 	{name: "embedded", folders: "sdk/python sdk/typescript internal/worker/python"},
 	{name: "testports", folders: "internal/testports"},
 	{name: "advice", folders: "internal/repotest/advice"},
+	{name: "conditions", folders: "internal/conditions", imports: "messages kv"},
 
 	// Every replica computes these. See TestPurePackagesArePure.
 	{name: "codec", folders: "internal/state/partition/state/codec", imports: "messages kv"},
 	{name: "records", folders: "internal/state/outbox internal/state/queueroute internal/state/storedtext internal/state/partition/state/gap", imports: "messages kv plant codec"},
-	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records"},
+	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records conditions"},
 
 	// Servers and clients share these libraries.
 	{name: "formats", imports: "messages", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
@@ -38,21 +39,22 @@ var layers = []layer{
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
+	{name: "failtest", folders: "internal/fault/failtest", imports: "blob"}, // for the tests of all higher layers
 	{name: "contract", folders: "internal/worker/contract", imports: "messages blob"},
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
-	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state"},
+	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state conditions"},
 	{name: "query", folders: "internal/node/query", imports: "messages kv records state"},
 	{name: "export", folders: "internal/archive/export", imports: "messages kv state formats blob query"},
 	{name: "planner", folders: "internal/calendar/planner", imports: "messages kv state formats"},
 
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery"},
-	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation query export"},
+	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation query export conditions"},
 	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob contract formats annotation gosdk"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
 	{name: "client", folders: "client", imports: "messages goroutines discovery"},
-	{name: "api-tests", folders: "internal/api/integration", inTests: "messages kv plant goroutines records state blob formats query export services client"},
+	{name: "api-tests", folders: "internal/api/integration", inTests: "messages kv plant goroutines records state blob formats query export services client conditions"},
 
 	// These write and read backups.
 	{name: "archive", folders: "internal/archive", imports: "messages kv plant records blob"},
@@ -81,7 +83,7 @@ func rules(tests bool) map[string][]string {
 	for i, l := range layers {
 		names := strings.Fields(l.imports)
 		if tests {
-			names = append(names, strings.Fields(l.inTests)...)
+			names = append(names, strings.Fields(l.inTests+" failtest")...)
 		}
 		var folders []string
 		for _, lower := range layers[:i] {

@@ -51,6 +51,9 @@ func runClients() error {
 	if l.flow.Indexes && !upgrading() {
 		wait.Go(func() { l.rebuildIndexes(ctx) })
 	}
+	if l.flow.Deployments && !upgrading() {
+		wait.Go(func() { l.deployments(ctx) })
+	}
 	for caller := range l.callers {
 		wait.Go(func() { l.call(ctx, caller) })
 	}
@@ -368,8 +371,8 @@ func (l load) cancel(ctx context.Context, c *client.Client, id string) {
 	twin.Note(fmt.Sprintf("cancel %s %s", id, info.GetState()))
 }
 
-// look waits for a call's end and tells what it was.
-func (l load) look(ctx context.Context, c *client.Client, id string) {
+// look waits for a call's end and tells what it was. It returns nil after an error.
+func (l load) look(ctx context.Context, c *client.Client, id string) *messages.CallInfo {
 	info, err := c.Result(ctx, id, time.Until(l.end))
 	result := info.GetResult()
 	if err == nil && twin.UsesBlobs() {
@@ -377,9 +380,10 @@ func (l load) look(ctx context.Context, c *client.Client, id string) {
 	}
 	if err != nil {
 		twin.Note(fmt.Sprintf("unread %s %v", id, kind(err)))
-		return
+		return nil
 	}
 	twin.Note(fmt.Sprintf("read %s %s %s", id, info.GetState(), result))
+	return info
 }
 
 // kind is the kind of an error, in a word.

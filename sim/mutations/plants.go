@@ -1,8 +1,6 @@
 package main
 
 import (
-	"embed"
-	"fmt"
 	"path/filepath"
 	"time"
 
@@ -18,15 +16,15 @@ type mutation struct {
 	pkg, test string // the tests; empty: in worlds
 	story     bool   // the tests are no random walks
 
-	faults  []string
-	points  []string      // of package buggify
-	nodes   int           // 0: 3
-	callers int           // 0: as usual
-	calls   int           // of each caller; 0: as many as the time allows
-	during  time.Duration // in which there are calls; 0: usual
-	flow    string        // file of this directory; empty: the usual one
-	corpus  string        // file of sim/corpus: its run, with other seeds, in place of all that
-	seeds   int           // most that it may take; 0: most
+	faults []string
+	points []string      // of package buggify
+	nodes  int           // 0: 3
+	calls  int           // of each caller; 0: as many as the time allows
+	during time.Duration // in which there are calls; 0: usual
+	corpus string        // file of sim/corpus: its run, with other seeds, in place of all that
+	seeds  int           // most that it may take; 0: most
+
+	workload string // if set, the search uses the seeds for which a swarm runs this workload
 }
 
 // Ways to look for a mistake.
@@ -65,17 +63,19 @@ func (m mutation) most() int {
 	return mostSeeds
 }
 
-//go:embed *.yaml
-var flows embed.FS
-
 // options are those of one world.
 func (m mutation) options(seed uint64) (o sim.Options, err error) {
+	if m.workload != "" {
+		swarm := sim.Swarm{Base: sim.Options{For: time.Minute, Faults: sim.Kinds(), Buggify: sim.Points(), Snapshot: sim.DefaultSnapshot}}
+		seed, err = sim.FocusedSeed(m.workload, seed-1)
+		return swarm.Options(seed), err
+	}
 	if m.corpus != "" {
 		o, err = sim.ReadOptions(filepath.Join("sim", "corpus", m.corpus))
 		o.Seed = seed
 		return o, err
 	}
-	o = sim.Options{Seed: seed, Nodes: 3, For: sim.Settle + usualTime, Callers: m.callers, Calls: m.calls, Snapshot: sim.DefaultSnapshot, Faults: m.faults, Buggify: m.points}
+	o = sim.Options{Seed: seed, Nodes: 3, For: sim.Settle + usualTime, Calls: m.calls, Snapshot: sim.DefaultSnapshot, Faults: m.faults, Buggify: m.points}
 	if o.Faults == nil {
 		o.Faults = []string{}
 	}
@@ -84,15 +84,6 @@ func (m mutation) options(seed uint64) (o sim.Options, err error) {
 	}
 	if m.during > 0 {
 		o.For = sim.Settle + m.during
-	}
-	if m.flow != "" {
-		text, err := flows.ReadFile(m.flow)
-		if err != nil {
-			return o, err
-		}
-		if o.Flow, err = sim.ParseFlow(text); err != nil {
-			return o, fmt.Errorf("read the flow %s: %w", m.flow, err)
-		}
 	}
 	return o, nil
 }
@@ -117,9 +108,9 @@ func mutations() []mutation {
 		{bug: plant.ApplyTwice, faults: []string{"kill"}},
 		{bug: plant.SnapshotNoDedup, faults: []string{"kill", "partition"}, during: 15 * time.Second},
 		{bug: plant.SnapshotNoTimers, faults: []string{"kill", "partition"}, during: 15 * time.Second},
-		{bug: plant.StaleRead, faults: []string{"partition", "split"}, flow: "model.yaml", callers: 1, during: 10 * time.Second},
-		{bug: plant.ReadSkipsIndex, flow: "reads.yaml", callers: 1, faults: []string{"partition", "pause"}},
-		{bug: plant.ReadUncommitted, flow: "reads.yaml", callers: 1, faults: []string{"slowsync"}},
+		{bug: plant.StaleRead, workload: "model"},
+		{bug: plant.ReadSkipsIndex, workload: "reads"},
+		{bug: plant.ReadUncommitted, workload: "reads"},
 		{bug: plant.CommitPastEnd, points: []string{"slow-request"}},
 		{bug: plant.ChangeSentEarly, corpus: "early-change.json"},
 		{bug: plant.StallIgnored, corpus: "hung-disk.json"},
@@ -133,8 +124,9 @@ func mutations() []mutation {
 		{bug: plant.ServesWhileForming, corpus: "expect.json"},
 		{bug: plant.ReceiptIgnoresOldData, corpus: "decay.json"},
 		{bug: plant.OutboxLeftBehind, faults: []string{"transfer", "kill"}},
-		{bug: plant.StartsNotSent, faults: []string{"transfer", "kill"}},
-		{bug: plant.TimersNotSet, faults: []string{"transfer", "kill"}, callers: 1, flow: "patient.yaml"},
+		{bug: plant.StartsNotSent, workload: "leases"},
+		{bug: plant.TimersNotSet, workload: "timers"},
+		{bug: plant.SlotIgnoresPin, workload: "deployments"},
 		{bug: plant.CancelUnfenced},
 		{bug: plant.ReusedAttempt},
 		{bug: plant.CreditTwice},
@@ -143,11 +135,11 @@ func mutations() []mutation {
 		{bug: plant.TooManySlots, faults: []string{"kill"}},
 		{bug: plant.PlugsTwice},
 		{bug: plant.ErrorOnSuccess},
-		{bug: plant.LIFOGate, flow: "gates.yaml"},
-		{bug: plant.OrderedTwo, flow: "gates.yaml"},
+		{bug: plant.LIFOGate, workload: "gates"},
+		{bug: plant.OrderedTwo, workload: "gates"},
 		{bug: plant.CutResult},
-		{bug: plant.OneTaker, flow: "queues.yaml"},
-		{bug: plant.MapOrder, flow: "queues.yaml"},
+		{bug: plant.OneTaker, workload: "queues"},
+		{bug: plant.MapOrder, workload: "queues"},
 
 		{bug: plant.RepeatedMessage, pkg: "internal/state/outbox", test: "TestEachMessageCountsOnceAndInOrder", seeds: 300},
 		{bug: plant.SharedAnswer, pkg: "raftstore", test: "TestManyCallersShareEntriesAndGetTheirOwnResults", story: true},

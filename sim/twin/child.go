@@ -80,6 +80,7 @@ func (c *child) serve(q request, v Vice) (followed, lives bool) {
 	}
 	began := time.Now()
 	c.note(fmt.Sprintf("began %s %d", q.call, q.attempt))
+	c.note(fmt.Sprintf("code %s %d %s", q.call, q.attempt, c.commit))
 	if c.flow.CPUs > 0 {
 		c.note(fmt.Sprintf("runs %s %s", q.call, q.socket))
 	}

@@ -54,6 +54,8 @@ type Flow struct {
 	Readers int `json:"readers,omitempty" yaml:"readers"` // the number of clients that read the actors of package standin without the log
 
 	Outages bool `json:"outages,omitempty" yaml:"outages"` // the stateful clients' calls snooze, stall and have deadlines
+
+	Deployments bool `json:"deployments,omitempty" yaml:"deployments"` // a client repeatedly replaces the code, and calls it
 }
 
 // Function is one in every module. It gives back its name and its arguments,

@@ -21,8 +21,9 @@ type Source struct{ Flow *Flow }
 const Commit = "5100000000000000000000000000000000000051"
 
 func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*messages.Function, error) {
+	commit := cmp.Or(p.GetCommit(), Commit)
 	if p.GetModule() == standin.Module {
-		commit, functions := cmp.Or(p.GetCommit(), Commit), statefulFlow().signatures()
+		functions := statefulFlow().signatures()
 		if s.Flow.Indexes {
 			declareIndexes(functions, commit)
 		}
@@ -31,7 +32,7 @@ func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*me
 		}
 		return commit, functions, nil
 	}
-	return Commit, s.Flow.signatures(), nil
+	return commit, s.Flow.signatures(), nil
 }
 
 // Build takes this long.
@@ -60,9 +61,8 @@ type Workers struct {
 func (n Workers) Start(_ context.Context, env messages.Environment, events func(...worker.Event)) (*Worker, error) {
 	requests, answers := newBuffer(), newBuffer()
 	w := &Worker{Pipe: worker.NewPipe(requests), requests: requests, killed: make(chan struct{})}
-	c := &child{flow: n.Flow, note: n.Note, vice: n.Vice, until: n.Until, begins: w.Begins, requests: requests, answers: answers, killed: w.killed, told: make(chan struct{})}
+	c := &child{flow: n.Flow, commit: env.Commit, note: n.Note, vice: n.Vice, until: n.Until, begins: w.Begins, requests: requests, answers: answers, killed: w.killed, told: make(chan struct{})}
 	if env.Module == standin.Module {
-		c.commit = env.Commit
 		c.flow, c.runner = statefulFlow(), standin.NewRunner(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	}
 	if messages.IsVersion(env.Commit) {

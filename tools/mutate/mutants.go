@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"os"
@@ -23,38 +22,47 @@ type mutant struct {
 }
 
 func (m mutant) String() string {
-	return fmt.Sprintf("%s:%d: %s", filepath.Base(m.start.Filename), m.start.Line, m.description)
+	return fmt.Sprintf("%s:%d: %s", m.start.Filename, m.start.Line, m.description)
 }
 
-// A sourcePackage is a parsed package with all its possible mutants.
-type sourcePackage struct {
-	dir, name string
-	fset      *token.FileSet
-	texts     map[string]string
-	mutants   []mutant
+// folder returns the folder of the mutant's package.
+func (m mutant) folder() string { return filepath.Dir(m.start.Filename) }
+
+// A source is a set of parsed files with all their possible mutants. Paths are relative to the root.
+type source struct {
+	fset    *token.FileSet
+	texts   map[string]string // by path
+	names   map[string]string // package names by folder
+	mutants []mutant
 }
 
-func parsePackage(dir string, names *regexp.Regexp) (*sourcePackage, error) {
-	listed, err := build.ImportDir(dir, 0)
-	if err != nil {
-		return nil, err
-	}
-	p := &sourcePackage{dir: dir, name: listed.Name, fset: token.NewFileSet(), texts: map[string]string{}}
-	for _, name := range listed.GoFiles {
-		if !names.MatchString(name) {
+// parseSource parses the files with matching names. It omits generated files, and packages
+// that only support tests.
+func parseSource(packages []goPackage, names *regexp.Regexp) (*source, error) {
+	p := &source{fset: token.NewFileSet(), texts: map[string]string{}, names: map[string]string{}}
+	for _, listed := range packages {
+		if strings.HasSuffix(listed.Name, "test") {
 			continue
 		}
-		path := filepath.Join(dir, name)
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
+		p.names[listed.Dir] = listed.Name
+		for _, name := range listed.GoFiles {
+			path := filepath.Join(listed.Dir, name)
+			if !names.MatchString(name) {
+				continue
+			}
+			text, err := os.ReadFile(filepath.Join(*root, path))
+			if err != nil {
+				return nil, err
+			}
+			file, err := parser.ParseFile(p.fset, path, text, parser.SkipObjectResolution|parser.ParseComments)
+			if err != nil {
+				return nil, err
+			}
+			if !ast.IsGenerated(file) {
+				p.texts[path] = string(text)
+				ast.Inspect(file, p.visit)
+			}
 		}
-		file, err := parser.ParseFile(p.fset, path, text, parser.SkipObjectResolution)
-		if err != nil {
-			return nil, err
-		}
-		p.texts[path] = string(text)
-		ast.Inspect(file, p.visit)
 	}
 	return p, nil
 }
@@ -63,7 +71,7 @@ func parsePackage(dir string, names *regexp.Regexp) (*sourcePackage, error) {
 // matches panics, because the compiler may need them to end a function.
 var ignored = regexp.MustCompile(`^(!?(plant|buggify)\.On\(\w+\.\w+\)$|plant\.On\(\w+\.\w+\) &&|panic\(|[\w.()]+\.(Debug|Info|Warn|Error|Observe|Inc)\()`)
 
-func (p *sourcePackage) visit(n ast.Node) bool {
+func (p *source) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.GenDecl:
 		return n.Tok != token.CONST
@@ -91,11 +99,11 @@ func (p *sourcePackage) visit(n ast.Node) bool {
 	return true
 }
 
-func (p *sourcePackage) force(condition ast.Expr, value bool) {
+func (p *source) force(condition ast.Expr, value bool) {
 	p.add(condition, fmt.Sprint("always ", value), fmt.Sprintf("mutantForce($ID, %t, bool(", value), "))")
 }
 
-func (p *sourcePackage) deleteEach(statements []ast.Stmt) {
+func (p *source) deleteEach(statements []ast.Stmt) {
 	for _, statement := range statements {
 		deletable := false
 		switch s := statement.(type) {
@@ -112,7 +120,7 @@ func (p *sourcePackage) deleteEach(statements []ast.Stmt) {
 	}
 }
 
-func (p *sourcePackage) add(n ast.Node, change, prefix, suffix string) {
+func (p *source) add(n ast.Node, change, prefix, suffix string) {
 	text := p.text(n)
 	if ignored.MatchString(text) {
 		return
@@ -121,12 +129,12 @@ func (p *sourcePackage) add(n ast.Node, change, prefix, suffix string) {
 	p.mutants = append(p.mutants, mutant{p.fset.Position(n.Pos()), p.fset.Position(n.End()), prefix, suffix, description})
 }
 
-func (p *sourcePackage) text(n ast.Node) string {
+func (p *source) text(n ast.Node) string {
 	start, end := p.fset.Position(n.Pos()), p.fset.Position(n.End())
 	return p.texts[start.Filename][start.Offset:end.Offset]
 }
 
-// switches is the file that is added to the mutated package. MUTANT names the active mutant.
+// switches is the file that is added to each mutated package. MUTANT names the active mutant.
 // MUTANT_REACHED names a folder that gets one file for each mutant that would have had an effect.
 const switches = `package %s
 
@@ -154,16 +162,18 @@ func mutantForce(id int, forced, actual bool) bool {
 }
 `
 
-// writeOverlay writes the package with the chosen mutants to dir, and returns the file for the go
-// command's -overlay flag.
-func (p *sourcePackage) writeOverlay(dir string, chosen []int) (string, error) {
-	contents := map[string]string{filepath.Join(p.dir, "mutant_switches.go"): fmt.Sprintf(switches, p.name, len(p.mutants))}
-	for path := range p.texts {
-		contents[path] = p.instrument(path, chosen)
+// writeOverlay writes the files with the chosen mutants to dir, and returns the file for the -overlay
+// flag of a go command that runs in the root.
+func (p *source) writeOverlay(dir string, chosen []int) (string, error) {
+	contents := map[string]string{}
+	for _, id := range chosen {
+		m := p.mutants[id]
+		contents[filepath.Join(m.folder(), "mutant_switches.go")] = fmt.Sprintf(switches, p.names[m.folder()], len(p.mutants))
+		contents[m.start.Filename] = p.instrument(m.start.Filename, chosen)
 	}
 	replace := map[string]string{}
 	for path, text := range contents {
-		replace[path] = filepath.Join(dir, filepath.Base(path))
+		replace[path] = filepath.Join(dir, strings.ReplaceAll(path, "/", "-"))
 		if err := os.WriteFile(replace[path], []byte(text), 0o600); err != nil {
 			return "", err
 		}
@@ -177,7 +187,7 @@ func (p *sourcePackage) writeOverlay(dir string, chosen []int) (string, error) {
 }
 
 // instrument returns the text of a file with the chosen mutants.
-func (p *sourcePackage) instrument(path string, chosen []int) string {
+func (p *source) instrument(path string, chosen []int) string {
 	// Where insertions meet, rank nests them: the longer piece opens first and closes last.
 	type insertion struct {
 		offset, rank int

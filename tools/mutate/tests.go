@@ -2,98 +2,62 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 )
 
-// A test is one top-level test of a compiled package.
+// A test is one top-level test of a compiled package, with the results of a run without a mutant.
 type test struct {
-	binary, dir, name string
-	duration          time.Duration // without a mutant
-	reached           []int
+	Binary, Folder, Name string
+	Duration, CPU        time.Duration
+	Reached              []int
+	Failure              string
 }
 
-// compileTests builds the tests of the packages with the overlay, and returns those that match -run.
-func compileTests(dir, overlay string, packages []string) ([]*test, error) {
-	var tests []*test
-	for i, p := range packages {
-		binary := filepath.Join(dir, fmt.Sprintf("%d.test", i))
-		compile := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+p)
-		compile.Dir = *root
-		if out, err := compile.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("compile the tests of %s: %w\n%s", p, err, out)
-		}
-		list := exec.Command(binary, "-test.list", *run)
-		list.Dir = filepath.Join(*root, p)
-		names, err := list.Output()
-		if err != nil {
-			return nil, fmt.Errorf("list the tests of %s: %w", p, err)
-		}
-		for name := range strings.FieldsSeq(string(names)) {
-			tests = append(tests, &test{binary: binary, dir: list.Dir, name: name})
-		}
-	}
-	return tests, nil
-}
+func (t *test) String() string { return t.Folder + "." + t.Name }
 
-// execute runs the test in its own network namespace.
-func (t *test) execute(timeout time.Duration, variable string) ([]byte, error) {
+// execute runs the test in its own network namespace, and returns its output and CPU time. It limits
+// the memory to 4 GiB, because a mutant can allocate in an endless loop.
+func (t *test) execute(timeout time.Duration, variable string) ([]byte, time.Duration, error) {
 	namespaces := "-rn"
 	if os.Geteuid() == 0 {
 		namespaces = "-n"
 	}
-	c := exec.Command("unshare", namespaces, "sh", "-c", `ip link set lo up && exec "$@"`, "sh",
-		t.binary, "-test.short", "-test.failfast", "-test.timeout", timeout.String(), "-test.run", "^"+t.name+"$")
-	c.Dir, c.Env = t.dir, append(os.Environ(), variable)
+	c := exec.Command("unshare", namespaces, "sh", "-c", `ulimit -d 4194304; ip link set lo up && exec "$@"`, "sh",
+		t.Binary, "-test.short", "-test.failfast", "-test.timeout", timeout.String(), "-test.run", "^"+t.Name+"$")
+	c.Dir, c.Env = filepath.Join(*root, t.Folder), append(os.Environ(), variable)
 	c.WaitDelay = time.Second // a child of a test that timed out can keep the output open
-	return c.CombinedOutput()
+	out, err := c.CombinedOutput()
+	if c.ProcessState == nil {
+		return out, 0, err
+	}
+	return out, c.ProcessState.UserTime() + c.ProcessState.SystemTime(), err
 }
 
-// testsByMutant runs each test without a mutant, and returns the tests that reach each mutant,
-// fastest first. A test that fails is reported and left out.
-func testsByMutant(dir string, tests []*test) (map[int][]*test, error) {
-	var group errgroup.Group
-	group.SetLimit(*parallel)
-	for _, t := range tests {
-		group.Go(func() error {
-			folder, err := os.MkdirTemp(dir, "reached")
-			if err != nil {
-				return err
-			}
-			start := time.Now()
-			if out, err := t.execute(5*time.Minute, "MUTANT_REACHED="+folder); err != nil {
-				fmt.Fprintf(os.Stderr, "%s fails without a mutant and is left out: %v\n%.2000s\n", t.name, err, out)
-				return nil
-			}
-			t.duration = time.Since(start)
-			entries, err := os.ReadDir(folder)
-			for _, entry := range entries {
-				id, _ := strconv.Atoi(entry.Name())
-				t.reached = append(t.reached, id)
-			}
-			return err
-		})
+// trace runs the test without a mutant, and records which mutants it reaches. If it fails, it reaches none.
+func (t *test) trace() error {
+	folder, err := os.MkdirTemp("", "reached")
+	if err != nil {
+		return err
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
+	defer os.RemoveAll(folder)
+	start := time.Now()
+	out, cpu, err := t.execute(5*time.Minute, "MUTANT_REACHED="+folder)
+	if err != nil {
+		t.Failure = fmt.Sprintf("%v\n%.2000s", err, out)
+		return nil
 	}
-	slices.SortFunc(tests, func(a, b *test) int { return cmp.Compare(a.duration, b.duration) })
-	reaching := map[int][]*test{}
-	for _, t := range tests {
-		for _, id := range t.reached {
-			reaching[id] = append(reaching[id], t)
-		}
+	t.Duration, t.CPU = time.Since(start), cpu
+	entries, err := os.ReadDir(folder)
+	for _, entry := range entries {
+		id, _ := strconv.Atoi(entry.Name())
+		t.Reached = append(t.Reached, id)
 	}
-	return reaching, nil
+	return err
 }
 
 // An outcome is the result of one run of a test.
@@ -107,7 +71,7 @@ const (
 
 // try runs the test with the given mutant, or without a mutant if the name is empty.
 func (t *test) try(mutant string) outcome {
-	out, err := t.execute(3*t.duration+10*time.Second, "MUTANT="+mutant)
+	out, _, err := t.execute(3*t.Duration+10*time.Second, "MUTANT="+mutant)
 	switch {
 	case err == nil:
 		return passed
@@ -117,27 +81,46 @@ func (t *test) try(mutant string) outcome {
 	return failed
 }
 
-// verdict runs the tests with one mutant until one of them fails or times out. It accepts that
-// outcome only if the test then passes without the mutant, and has the same outcome again with it.
-func verdict(id int, tests []*test) (outcome, string) {
-	if len(tests) == 0 {
-		return passed, "not reached"
-	}
-	mutant, unstable := strconv.Itoa(id), ""
-	deadline := time.Now().Add(*budget)
-	for i, t := range tests {
-		if time.Now().After(deadline) {
-			return passed, fmt.Sprintf("survived %d of %d tests%s", i, len(tests), unstable)
+// A trial is the progress of one mutant through the tests.
+type trial struct {
+	mutant
+	id              int
+	result          outcome
+	killer          *test
+	tried, reaching int // numbers of tests
+	unstable        string
+}
+
+// run runs the tests with the mutant until one of them fails or times out. It accepts that outcome
+// only if the test then passes without the mutant, and has the same outcome again with it.
+func (r *trial) run(tests []*test) {
+	r.reaching += len(tests)
+	id, spent := strconv.Itoa(r.id), time.Duration(0)
+	for _, t := range tests {
+		if spent > *budget {
+			return
 		}
-		switch result := t.try(mutant); {
+		spent += t.CPU
+		r.tried++
+		switch result := t.try(id); {
 		case result == passed:
-		case t.try("") != passed || t.try(mutant) != result:
-			unstable += fmt.Sprintf(" (%s is unstable)", t.name)
-		case result == timedOut:
-			return timedOut, "timed out in " + t.name
+		case t.try("") != passed || t.try(id) != result:
+			r.unstable += fmt.Sprintf(" (%s is unstable)", t)
 		default:
-			return failed, "killed by " + t.name
+			r.result, r.killer = result, t
+			return
 		}
 	}
-	return passed, "survived" + unstable
+}
+
+func (r *trial) verdict() string {
+	switch {
+	case r.result == failed:
+		return "killed by " + r.killer.String()
+	case r.result == timedOut:
+		return "timed out in " + r.killer.String()
+	case r.reaching == 0:
+		return "not reached"
+	}
+	return fmt.Sprintf("survived %d of %d tests%s", r.tried, r.reaching, r.unstable)
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 )
 
+const progressInterval = 30 * time.Second
+
 // A job is one run of a stage's script.
 type job struct {
 	stage stage
@@ -49,7 +51,7 @@ type scheduler struct {
 func (s *scheduler) run(ctx context.Context, plan []stage) []result {
 	s.queued, s.remaining, s.failed = map[string][]job{}, map[string]int{}, map[string]bool{}
 	done := make(chan result)
-	running, heavy := 0, false
+	running, heavy := map[string]time.Time{}, false
 	for {
 		for _, st := range plan {
 			if ctx.Err() != nil || slices.ContainsFunc(st.after, s.unfinished) {
@@ -58,21 +60,39 @@ func (s *scheduler) run(ctx context.Context, plan []stage) []result {
 			if _, listed := s.queued[st.name]; !listed {
 				s.enqueue(ctx, st)
 			}
-			for len(s.queued[st.name]) > 0 && running < s.slots && !(heavy && st.heavy) {
+			for len(s.queued[st.name]) > 0 && len(running) < s.slots && !(heavy && st.heavy) {
 				next := s.queued[st.name][0]
 				s.queued[st.name] = s.queued[st.name][1:]
-				running, heavy = running+1, heavy || st.heavy
+				running[next.String()], heavy = time.Now(), heavy || st.heavy
 				go func() { done <- s.executor.execute(ctx, next) }()
 			}
 		}
-		if running == 0 {
+		if len(running) == 0 {
 			return s.results
 		}
-		r := <-done
-		running, heavy = running-1, heavy && !r.stage.heavy
+		r := s.await(done, running)
+		delete(running, r.String())
+		heavy = heavy && !r.stage.heavy
 		s.remaining[r.stage.name]--
 		if ctx.Err() == nil {
 			s.record(r)
+		}
+	}
+}
+
+// await returns the next result. During a long wait, it prints the running jobs.
+func (s *scheduler) await(done <-chan result, running map[string]time.Time) result {
+	for {
+		select {
+		case r := <-done:
+			return r
+		case <-time.After(progressInterval):
+			var jobs []string
+			for name, start := range running {
+				jobs = append(jobs, fmt.Sprintf("%s (%.0f s)", name, time.Since(start).Seconds()))
+			}
+			slices.Sort(jobs)
+			fmt.Fprintf(s.out, "busy  %s\n", strings.Join(jobs, ", "))
 		}
 	}
 }
@@ -108,6 +128,9 @@ func (s *scheduler) items(ctx context.Context, st stage) ([]string, error) {
 	}
 	if items = slices.DeleteFunc(items, func(item string) bool { return !s.filter.MatchString(item) }); len(items) == 0 {
 		return nil, errors.New("found no tests")
+	}
+	if len(slices.Compact(slices.Sorted(slices.Values(items)))) < len(items) {
+		return nil, errors.New("a test is listed twice")
 	}
 	return items, nil
 }

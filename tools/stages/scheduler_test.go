@@ -37,6 +37,7 @@ func TestScheduler(t *testing.T) {
 		"runs one heavy job at a time": {[]stage{{name: "a", heavy: true}, {name: "b", heavy: true}, {name: "c"}}, "a: 0s; b: 1s; c: 0s"},
 		"waits for every needed job":   {[]stage{{name: "a", each: "1 2 3"}, {name: "b", after: []string{"a"}}}, "a 1: 0s; a 2: 0s; a 3: 1s; b: 2s"},
 		"fails a stage without tests":  {[]stage{{name: "a", each: " "}}, "a: found no tests"},
+		"fails a repeated test":        {[]stage{{name: "a", each: "1 2 1"}}, "a: a test is listed twice"},
 		"continues after a failure": {
 			[]stage{{name: "a", each: "bad good"}, {name: "b", after: []string{"a"}}, {name: "c", after: []string{"b"}}, {name: "d"}},
 			"a bad: failed; a good: 0s; b: not run, because the stage a failed; c: not run, because the stage b failed; d: 1s",
@@ -58,4 +59,16 @@ func TestScheduler(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLongWaitPrintsTheRunningJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		done := make(chan result)
+		time.AfterFunc(progressInterval+time.Second, func() { done <- result{} })
+		(&scheduler{out: &out}).await(done, map[string]time.Time{"b": time.Now(), "a": time.Now().Add(-time.Second)})
+		if want := "busy  a (31 s), b (30 s)\n"; out.String() != want {
+			t.Errorf("got %q, want %q", &out, want)
+		}
+	})
 }

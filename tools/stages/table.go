@@ -2,9 +2,10 @@ package main
 
 import "fmt"
 
-// These regular expressions divide the end-to-end tests and the Python modules among the stages.
+// These regular expressions divide the Go packages, the end-to-end tests and the Python modules among the stages.
 // A new end-to-end test runs in `make check`, and a new Python module in `make test`.
 const (
+	core     = `/flow/(actors|cluster|messages|raftstore|internal/state)(/|$)`
 	journeys = `/Test(KillsLoseNothing|AcceptanceRows|FlowRows|BackupAndRestore|FilesPassThroughTheCLI|DeadLettersOneByOne|` +
 		`CheckoutOfAnApp.*|AppHasCanaries.*|Sources|EveryKindOfFunction.*|AnOAuthConnection.*|AProcessorWithAPathIsServed|` +
 		`FunctionsHaveAnAccount|NamedSchedules.*|WorkflowResultsMatchGoldenFile|ReaderResumes.*|WaitingConversations.*)$`
@@ -12,30 +13,33 @@ const (
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
 	// These test large inputs or many cases, and take several times as long with the race detector.
-	// The stage unit always runs them, and the stage race only in `make long`.
+	// The stages unit and unit-rest always run them, and the stage race only in `make long`.
 	slowUnderRace = `^Test(RandomStatementsMatchOrdinaryTables|RandomDocumentsRoundTrip|ExportAndImportGiveEqualActors|` +
 		`CacheGrowsWithTheIndexes|DeadLetterIsEditedToAsMuchAsACallMayHave|LargeDataIsPublished|LargeToolResultsAreTruncated|` +
 		`DataOverTheLimitIsRefused|LongStringsMatchProtojson|BulkRequestsMatchProtojson|TopologyFindsWhatWaitsAmongThousands|` +
 		`APurgeCopiesFewValuesAtOnce|WhatIsWrittenIsRewrittenOnce|SegmentTornWhileSealing|DamagedFramingIsReportedAsLostState)$`
 
-	slowPython      = `^test_(fidelity|reproduce|marker|value_comparison)$`
+	slowPython = `^test_(fidelity|reproduce|marker|value_comparison|crash_tests|stored_(maps|names|blobs)|projects|edition3|` +
+		`actor_patterns|indexes|code_changes|callable|processes|module_manifests|steps|webhooks|schedules|declared|settings)$`
 	frameworkPython = `^test_(frameworks|anyio)$`
 )
 
 // stages lists the tests. Jobs start in this order, so the long ones come first.
 var stages = []stage{
-	{name: "unit", suite: test, about: "the Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
-		script: `GOGC=400 ` + goTest + ` -p 4 -v $SHORT $(go list ./... | grep -v /repotest$)`},
+	{name: "unit", suite: test, about: "the unit tests of actors, cluster, messages, raftstore and internal/state", heavy: true, after: []string{"binaries"},
+		script: unitTests(matching(goPackages, core))},
 	{name: "journeys", suite: test, about: "each main feature on real processes, and a kill drill", after: []string{"e2e-build"},
 		each: matching(e2eTests, journeys), script: e2eTest},
 	{name: "python", suite: test, about: "the Python package, alone and against a node", after: []string{"binaries"},
-		each: except(pythonModules, slowPython+"|"+frameworkPython), script: `[ "$SHORT" ] || export FLOW_CRASH_RUNS=200; ` + unittest("python3")},
+		each: except(pythonModules, slowPython+"|"+frameworkPython), script: unittest("python3")},
 	// Go's test cache cannot see the files that these tests read through go list and git.
 	{name: "layout", suite: test, about: "the import rules, and the manual's links and paths", after: []string{"binaries"},
 		script: goTest + ` -v $SHORT -count=1 ./internal/repotest`},
 	{name: "tooling", suite: test, about: "the programs in tools/",
 		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
 
+	{name: "unit-rest", suite: check, about: "the other Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
+		script: unitTests(except(goPackages, core+"|/repotest$"))},
 	{name: "sim", suite: check, about: "the simulator's saved runs", heavy: true, after: []string{"binaries", "wasm"},
 		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace -run "^($(` + simTests + `))\$" ./sim`},
 	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
@@ -85,7 +89,7 @@ var stages = []stage{
 		each:   `find sdk/conformance/libraries -maxdepth 1 -name 'test_*.py' -printf '%f\n'`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; cd sdk/conformance/libraries; PYTHONPATH=$ROOT/sdk/python/tests "$ROOT/bin/env/libraries/bin/python3" -m unittest -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
-		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
+		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000 FLOW_CRASH_RUNS=200; ` + unittest("python3")},
 	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm", "release-env"}, programs: []string{"node"},
 		each: `cd sdk/python/tests; ls dev_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_PAUSE=120; ` + unittest(fullPython)},
 	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
@@ -118,8 +122,8 @@ var stages = []stage{
 		PATH=$ROOT/bin/env/python/bin:$PATH
 		ruff check -q sdk/python examples/{chat,prices,shop,support}
 		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
-		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site ../../internal/code/nodejs/babel; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
-		mypy --cache-dir "$LINT_CACHE/babel" --strict internal/code/nodejs/babel/download.py
+		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/{site,progress.py} ../../internal/code/nodejs/babel; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
+		mypy --cache-dir "$LINT_CACHE/babel" --strict internal/code/nodejs/babel/download.py tools/progress.py
 		for name in chat prices shop support; do
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
 		done`},
@@ -144,7 +148,8 @@ var stages = []stage{
 	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
 		make -s bin/plants.wasm
 		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant
-		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored,old-version-takes-over`},
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored,old-version-takes-over
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only starts-not-sent,timers-not-set,stale-read,slot-ignores-pin,read-skips-index,read-uncommitted`},
 }
 
 // These are the parts that several scripts share.
@@ -160,10 +165,11 @@ const (
 	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
 	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
 
+	goPackages   = `go list ./...`
 	goModules    = `echo sdk/go examples/orders`
 	goModuleTest = `cd "$1"; FLOW_BIN=$ROOT/bin ` + goTest + ` -v $SHORT -count=1 ./...`
 
-	// The stage unit runs the simulator's other tests.
+	// The stage unit-rest runs the simulator's other tests.
 	simTests = `grep -l '^//go:build e2e' sim/*_test.go | xargs grep -ho '^func Test\w*' | cut -c6- | paste -sd'|'`
 
 	e2eTests = `for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
@@ -181,6 +187,9 @@ const (
 
 func matching(list, pattern string) string { return fmt.Sprintf("%s | grep -E '%s'", list, pattern) }
 func except(list, pattern string) string   { return fmt.Sprintf("%s | grep -vE '%s'", list, pattern) }
+
+// unitTests returns a script that tests the Go packages that a command lists.
+func unitTests(list string) string { return `GOGC=400 ` + goTest + ` -p 4 -v $SHORT $(` + list + `)` }
 
 // unittest returns a script that runs the file, module, class or test $1 of sdk/python/tests.
 func unittest(python string) string {

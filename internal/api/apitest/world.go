@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/outbox"
@@ -21,6 +22,8 @@ import (
 // api.Source and api.Network.
 type world struct {
 	T *testing.T
+
+	conditions []conditions.Condition
 
 	Mu         sync.Mutex
 	Groups     map[messages.GroupID]*group
@@ -63,6 +66,7 @@ type world struct {
 type group struct {
 	state *kv.Map
 	index uint64
+	log   conditions.Log
 	apply func(tx kv.Tx, index uint64, now int64, c messages.Command) (messages.Result, error)
 }
 
@@ -83,6 +87,7 @@ func newWorld(t *testing.T) *world {
 	for id := messages.GroupID(1); id <= 2; id++ {
 		w.Groups[id] = &group{state: kv.NewMap(), apply: (&partition.Machine{Group: id, Supports: messages.FeatureLevel}).Apply}
 	}
+	w.startConditions()
 	w.Must(messages.Meta, Network)
 	w.Must(messages.Meta, &messages.NodeUp{Node: Network.Founder})
 	t.Cleanup(func() {
@@ -110,6 +115,9 @@ func (w *world) Change(to messages.GroupID, m proto.Message) (*messages.Reply, u
 	w.Mu.Lock()
 	defer w.Mu.Unlock()
 	before := w.Groups[messages.Meta].index
+	if w.under(conditions.Unrelated) {
+		w.Groups[messages.Meta].index++
+	}
 	reply, index := w.step(to, m)
 	w.deliver()
 	if w.Groups[messages.Meta].index != before {
@@ -133,6 +141,7 @@ func (w *world) step(to messages.GroupID, m proto.Message) (*messages.Reply, uin
 		panic(fmt.Sprintf("group %d: %T: %v", to, m, err))
 	}
 	g.state.Commit(tx)
+	g.record(w.now, m, c)
 	for _, effect := range result.Effects {
 		switch e := effect.(type) {
 		case *messages.Start:
@@ -204,6 +213,9 @@ func (w *world) work(from messages.GroupID, s *messages.Start) {
 	}
 	if w.Finish != nil {
 		w.Finish(s, done)
+	}
+	if w.under(conditions.Large) {
+		w.storeResult(from, done)
 	}
 	w.Change(from, done)
 }

@@ -10,9 +10,13 @@ import (
 
 // childrenFirst returns the selected calls in generations, none of which has a child in itself or in a
 // later one. After an interruption, the same request therefore still reaches every remaining call.
+// A call that was selected through its repair counts as a child of that repair.
 func (s *plan) childrenFirst() (generations [][]messages.CallID) {
 	parents, children := map[messages.CallID][]messages.CallID{}, map[messages.CallID]int{}
 	link := func(parent, child messages.CallID) {
+		if child.IsRepair() && parent.Repaired() == child && s.namesRepairOf(parent) {
+			parent, child = child, parent
+		}
 		if s.Calls[parent] != nil && s.Calls[child] != nil {
 			parents[child] = append(parents[child], parent)
 			children[parent]++
@@ -41,4 +45,14 @@ func (s *plan) childrenFirst() (generations [][]messages.CallID) {
 	}
 	// Clients choose the parents of their calls, so the remaining calls may form a cycle.
 	return append(generations, slices.SortedFunc(maps.Keys(children), selection.CompareIDs))
+}
+
+// namesRepairOf reports whether the request names a call's repair, or a later repair of that.
+func (s *plan) namesRepairOf(id messages.CallID) bool {
+	for id = id.Repaired(); s.Calls[id] != nil; id = id.Repaired() {
+		if slices.Contains(s.Named, id) {
+			return true
+		}
+	}
+	return false
 }

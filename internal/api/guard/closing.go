@@ -77,12 +77,13 @@ func (g *Guard) PrepareClosing(ctx context.Context) error {
 // isolateCode isolates code that does not belong to an admin. Otherwise any owner could run code as the
 // node's OS user, who has all permissions.
 func (g *Guard) isolateCode(ctx context.Context) error {
-	network := ""
+	network, level := "", uint32(0)
 	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		network, _, _ = model.Network(view)
+		level = model.FeatureLevel(view)
 		return nil
 	})
-	if err != nil || g.level(ctx) < messages.LevelAccounts {
+	if err != nil || level < messages.LevelAccounts {
 		return err
 	}
 	return g.propose(ctx, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: network, Fields: []string{"network.apart"},

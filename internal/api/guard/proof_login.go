@@ -36,7 +36,7 @@ func (s service) loginWithProof(ctx context.Context, m *messages.LoginRequest) (
 			}
 		}
 	}
-	return s.issue(ctx, u, nil, &messages.AddTokenRequest{Description: provenToken}, apiToken)
+	return s.issue(ctx, u, nil, &messages.AddTokenRequest{Description: provenToken, Lifetime: max(m.Lifetime, 0)}, apiToken)
 }
 
 // addAdmin returns the named user, creating it as an admin if it does not exist.

@@ -48,8 +48,8 @@ func (g *Guard) renewTokens(ctx context.Context) {
 	}
 }
 
-// level returns the network's feature level, or 0 if the model is unreadable.
-func (g *Guard) level(ctx context.Context) (level uint32) {
-	_ = g.config.Model.View(ctx, func(view kv.View, _ uint64) error { level = model.FeatureLevel(view); return nil })
-	return level
+// level returns the network's feature level.
+func (g *Guard) level(ctx context.Context) (level uint32, err error) {
+	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error { level = model.FeatureLevel(view); return nil })
+	return level, err
 }

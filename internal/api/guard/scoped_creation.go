@@ -72,7 +72,9 @@ func (g *Guard) createScoped(ctx context.Context, m *messages.CreateScopedTokenR
 	if !g.Closed() {
 		return nil, invalidScope("this network does not require authentication, so a token would restrict nobody").WithHint("see docs/operations/security.md")
 	}
-	if level := g.level(ctx); level < messages.LevelScopedTokens {
+	if level, err := g.level(ctx); err != nil {
+		return nil, err
+	} else if level < messages.LevelScopedTokens {
 		return nil, messages.Errorf(model.LowLevelKind(level), opScoped, "", "upgrade required: the network is at feature level %d, but scoped tokens need level %d", level, messages.LevelScopedTokens).
 			WithHint("flowcli upgrade check")
 	}

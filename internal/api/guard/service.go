@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,11 @@ import (
 
 // tokenTTL is how long a token lasts after its last use, unless it was made for a fixed time.
 const tokenTTL = 90 * 24 * time.Hour
+
+// lifetime converts milliseconds to a duration of at most 292 years, because a longer one would overflow.
+func lifetime(ms int64) time.Duration {
+	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
 
 // Service serves flow.v1.Access.
 func (g *Guard) Service() messagesconnect.AccessHandler { return service{g} }
@@ -245,11 +251,15 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 		name, secret = splitToken(m.Token)
 	}
 	sum := sha256.Sum256([]byte(secret))
+	level, err := s.level(ctx)
+	if err != nil {
+		return nil, err
+	}
 	token := &messages.Token{User: u.object.Id, Hash: sum[:], Privileges: m.Privileges, Description: m.Description, Oidc: kind == oidcToken}
 	if m.Lifetime >= 0 {
-		life := time.Duration(m.Lifetime) * time.Millisecond
+		life := lifetime(m.Lifetime)
 		if life == 0 {
-			life, token.Sliding = tokenTTL, s.level(ctx) >= messages.LevelAccounts
+			life, token.Sliding = tokenTTL, level >= messages.LevelAccounts
 		}
 		token.Ends = s.config.Now().Add(life).UnixMicro()
 	}
@@ -258,7 +268,7 @@ func (s service) issue(ctx context.Context, u *user, by *messages.Object, m *mes
 		return nil, err
 	}
 	token.Ends, token.Sliding = ends, token.Sliding && !expires(by)
-	if isRestricted(by) && s.level(ctx) >= messages.LevelTokenParents {
+	if isRestricted(by) && level >= messages.LevelTokenParents {
 		token.Parent = by.Name
 	}
 	create := &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_TOKEN, Owner: u.Name, Spec: &messages.Object_Token{Token: token}}}
@@ -321,7 +331,7 @@ func (s service) Invite(ctx context.Context, request *connect.Request[messages.I
 	if s.config.Invites == nil {
 		return nil, noSecret
 	}
-	life := time.Duration(request.Msg.Lifetime) * time.Millisecond
+	life := lifetime(request.Msg.Lifetime)
 	if life <= 0 {
 		life = inviteTTL
 	}

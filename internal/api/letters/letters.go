@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -163,10 +164,13 @@ func (s *Service) editOf(ctx context.Context, op string, letter *messages.DeadLe
 	if letter.Message {
 		return edit, target.CheckSize(op, subject, messages.Only(edit.Value))
 	}
-	if to, err := s.sockets.Find(ctx, op, letter.Call.Socket); err == nil {
-		return edit, target.CheckArguments(op, to, edit.Arguments)
+	to, err := s.sockets.Find(ctx, op, letter.Call.Socket)
+	if errors.Is(err, messages.NotFound) || letter.Call.Socket == "" { // a deleted socket has no signature to check
+		return edit, target.CheckSize(op, subject, edit.Arguments)
+	} else if err != nil {
+		return nil, err
 	}
-	return edit, target.CheckSize(op, subject, edit.Arguments) // a deleted socket has no signature to check
+	return edit, target.CheckArguments(op, to, edit.Arguments)
 }
 
 // RedriveDead redrives dead letters with one command per partition, or does a dry run.

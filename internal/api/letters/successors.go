@@ -2,6 +2,7 @@ package letters
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -22,8 +23,11 @@ func (s *Service) withSuccessors(ctx context.Context, op string, ids [][]byte, s
 			continue
 		}
 		old, _, err := s.calls.Stored(ctx, &messages.CallQuery{Id: ids[i]}, nil)
-		if err != nil || old.Socket == messages.WorkflowSocket {
+		if errors.Is(err, messages.NotFound) || errors.Is(err, messages.Gone) || old.GetSocket() == messages.WorkflowSocket {
 			continue // the first reply already says what is missing
+		} else if err != nil {
+			reply.Error = rpc.InfoOf(ctx, err)
+			continue
 		}
 		if successor, err := s.calls.Successor(ctx, op, old); err != nil {
 			reply.Error = rpc.InfoOf(ctx, err)

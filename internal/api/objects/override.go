@@ -48,6 +48,9 @@ func (o *Service) changeOverride(ctx context.Context, op string, m *messages.Upd
 	if m.ExpectCode != nil && *m.ExpectCode != model.TextInPlace(processor, function) {
 		return nil, messages.Errorf(messages.Conflict, op, subject, "the task's code was changed after you read it").WithHint("reload the code and try again")
 	}
+	if err := o.checkTaskVersion(ctx, op, m); err != nil {
+		return nil, err
+	}
 	overrides, err := overridden(op, subject, processor.GetProcessor().GetOverrides(), function, task)
 	if err != nil {
 		return nil, err
@@ -66,6 +69,20 @@ func (o *Service) changeOverride(ctx context.Context, op string, m *messages.Upd
 		return nil, err
 	}
 	return o.change(ctx, update)
+}
+
+// checkTaskVersion compares a task's version with the expected one. The model cannot do that, because the
+// command updates the processor. Call it after reading the processor, whose version detects later changes.
+func (o *Service) checkTaskVersion(ctx context.Context, op string, m *messages.UpdateRequest) error {
+	if m.Expect == 0 {
+		return nil
+	}
+	task, err := o.find(ctx, op, m.Kind, m.Name)
+	if err != nil || task.Version == m.Expect {
+		return err
+	}
+	return messages.Errorf(messages.Conflict, op, subjectOf(m.Kind, m.Name), "the object was modified concurrently: its version is %d, not %d", task.Version, m.Expect).
+		WithHint("read the object again and retry")
 }
 
 // keptCommit is the commit that stays while a function of it changes: the one that

@@ -93,7 +93,7 @@ func (s *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 		return nil, err
 	}
 	if e, err = target.Enqueue(op, to, m, key, owner); err == nil {
-		e.Trace = rpc.Trace(s.cluster.Level, m.Traceparent, header)
+		e.Trace, e.Parent = rpc.Trace(s.cluster.Level, m.Traceparent, header), rpc.Parent(header)
 	}
 	return e, err
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/calls"
+	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -19,19 +20,22 @@ import (
 // leaveToInner returns a rejection if only a nested workflow is waiting for an answer. The outer
 // workflow would otherwise store it for a later event of the same name.
 func (w *Workflows) leaveToInner(ctx context.Context, m *messages.AnswerRequest) error {
-	if w.cluster.Level() < messages.LevelDurable || m.Path != "" || !w.onlyInnerWaits(ctx, m) {
+	if w.cluster.Level() < messages.LevelDurable || m.Path != "" {
 		return nil
+	}
+	if inner, err := w.onlyInnerWaits(ctx, m); err != nil || !inner {
+		return rpc.Annotate(ctx, err, "answer", "workflow "+m.Id)
 	}
 	return messages.Errorf(messages.Conflict, "answer", "workflow "+m.Id, "the workflow is not waiting for an event")
 }
 
-func (w *Workflows) onlyInnerWaits(ctx context.Context, m *messages.AnswerRequest) bool {
+func (w *Workflows) onlyInnerWaits(ctx context.Context, m *messages.AnswerRequest) (bool, error) {
 	outer, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id}))
 	if err != nil || outer.Msg.Kind.Durable() || slices.ContainsFunc(outer.Msg.Awaits, func(e *messages.Awaited) bool { return e.Event == m.Event }) {
-		return false
+		return false, nil // the partition decides, even if it cannot serve reads
 	}
 	all, err := w.Calls.InnerEvents(ctx, outer.Msg, nil)
-	return err == nil && slices.ContainsFunc(all, func(e calls.InnerEvent) bool { return e.Is(m.Event, "") })
+	return slices.ContainsFunc(all, func(e calls.InnerEvent) bool { return e.Is(m.Event, "") }), err
 }
 
 // answerInner forwards an answer that a call rejected to a nested workflow, returned by the call or by

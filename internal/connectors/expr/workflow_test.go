@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/connectors/expr"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
@@ -116,6 +117,7 @@ func (n *network) run(name string, m *messages.StartWorkflow) *messages.Call {
 }
 
 func TestWorkflowsOfTheGoldenFile(t *testing.T) {
+	conditions.Skip(t, "the evaluator's choice of a branch is always inline", conditions.Large)
 	engine := expr.New()
 	for _, c := range treetest.Read(t, golden).Expressions {
 		t.Run(c.Name, func(t *testing.T) {
@@ -262,6 +264,7 @@ func digest(args []json.RawMessage, named map[string]json.RawMessage) json.RawMe
 // TestRandomTreesEqualTheOracle runs each tree while one function is broken, and reruns it in several
 // ways after the fix. In the end, retention must have dropped every kept value.
 func TestRandomTreesEqualTheOracle(t *testing.T) {
+	conditions.Skip(t, "the evaluator's choice of a branch is always inline", conditions.Large)
 	seeds, engine := uint64(120), expr.New()
 	if testing.Short() {
 		seeds = 20

@@ -180,6 +180,9 @@ const (
 	ReadUncommitted Bug = "read-uncommitted" // a read uses the instance of a write that is not committed
 )
 
+// SlotIgnoresPin makes a slot run a call with its current code, although the lease names another commit.
+const SlotIgnoresPin Bug = "slot-ignores-pin"
+
 // ImportOverwrites makes an import replace an actor that was written after its time limit.
 const ImportOverwrites Bug = "import-overwrites"
 

@@ -31,6 +31,7 @@ type ModelFollower struct {
 	Log     *slog.Logger
 
 	toldLevel uint32 // the feature level that was last gossiped
+	objects   model.ObjectCache
 }
 
 // Run does, after each change of the model, what the change asks of
@@ -115,7 +116,8 @@ func (f *ModelFollower) heedName() {
 // assign tells the agent what the model asks of this node.
 func (f *ModelFollower) assign(ctx context.Context) {
 	_ = f.Model.View(ctx, func(view kv.View, applied uint64) error {
-		a := assignment.Read(view, applied, f.Self.Node)
+		var a agent.Assignments
+		f.objects.Read(view, func(cached kv.View) { a = assignment.Read(cached, applied, f.Self.Node) })
 		if f.Config.Role == messages.RoleServer {
 			a.Standby = nil // below LevelRoles, the model does not know that the node runs no calls
 		}

@@ -36,8 +36,7 @@ func (c *change) save(o *messages.Object) {
 		return
 	}
 	old := load(c, o.Kind, o.Id)
-	if old != nil && same(old, o) {
-		o.Version, o.Created, o.Lastupdated = old.Version, old.Created, old.Lastupdated
+	if old != nil && adoptVersion(old, o) {
 		return
 	}
 	if old != nil {
@@ -56,6 +55,18 @@ func (c *change) save(o *messages.Object) {
 	}
 	c.recordEndpoint(old, o)
 	c.Set(objectKey(o.Kind, o.Id), encode(o))
+}
+
+// adoptVersion copies the version and the times of old to o if nothing else differs, and reports whether
+// it did. Unlike same, it clones neither object.
+func adoptVersion(old, o *messages.Object) bool {
+	version, created, updated := o.Version, o.Created, o.Lastupdated
+	o.Version, o.Created, o.Lastupdated = old.Version, old.Created, old.Lastupdated
+	if bytes.Equal(encode(old), encode(o)) {
+		return true
+	}
+	o.Version, o.Created, o.Lastupdated = version, created, updated
+	return false
 }
 
 // isStored reports whether an object is stored exactly as it is, with its version.

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
 func TestClockJumpDeletesNoAuditRecordOrToken(t *testing.T) {
+	conditions.Skip(t, "tokens expire by the date", conditions.Downtime)
 	const day = int64(24 * time.Hour / time.Microsecond)
 	w, founder := newWorld(t), nodeInfo("a", 1, 2)
 	founder.FeatureLevel = messages.LevelWallClock

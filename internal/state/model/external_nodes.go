@@ -91,6 +91,7 @@ func asSeenBy(view kv.View, node *messages.Object) *messages.Object {
 	if o == nil || o.Status == Deleting {
 		return nil
 	}
+	o = clone(o) // an ObjectCache shares it
 	p := o.GetProcessor()
 	current := servingCode(p).Commit == e.Version
 	// An agent opens spare slots only for proven code.

@@ -75,7 +75,7 @@ func decode(key, value []byte) *messages.Object {
 func load(view kv.View, kind messages.Kind, id string) *messages.Object {
 	key := objectKey(kind, id)
 	if value, ok := view.Get(key); ok {
-		return decode(key, value)
+		return decodeIn(view, key, value)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func all(view kv.View, kind messages.Kind) []*messages.Object {
 func allByID(view kv.View, kind messages.Kind) (found []*messages.Object) {
 	prefix := objectKey(kind, "")
 	for key, value := range view.Scan(prefix, kv.PrefixEnd(prefix)) {
-		found = append(found, decode(key, value))
+		found = append(found, decodeIn(view, key, value))
 	}
 	return found
 }

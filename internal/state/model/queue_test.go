@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -236,6 +237,7 @@ func TestRetriesAreSwitchedOffAndTheDelayStays(t *testing.T) {
 }
 
 func TestSocketsOfAQueueAreBounded(t *testing.T) {
+	conditions.Skip(t, "the test stores a false count", conditions.Leaks)
 	w := founded(t, 4)
 	w.sample()
 	q := w.get(messages.Kind_KIND_QUEUE, "q")

@@ -131,9 +131,10 @@ func (c *change) setWorkers(node *messages.Object, reported []*messages.Object) 
 		}
 		c.save(o)
 	}
-	for _, o := range referring(c, reference{node.Kind, node.Id}, messages.Kind_KIND_WORKER) {
-		if !there[o.Id] {
-			c.remove(o)
-		}
+	stored := keysBelow(c, path(referrers, node.Kind.Word(), node.Id, messages.Kind_KIND_WORKER.Word(), ""))
+	gone := loadAll(c, messages.Kind_KIND_WORKER, slices.DeleteFunc(stored, func(id string) bool { return there[id] }))
+	sortBy(gone, byName)
+	for _, o := range gone {
+		c.remove(o)
 	}
 }

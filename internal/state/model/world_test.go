@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
@@ -21,10 +22,14 @@ type world struct {
 	index uint64
 	now   int64
 	log   []messages.Command
+
+	entries conditions.Log // replayed when the test has passed
 }
 
 func newWorld(t *testing.T) *world {
-	return &world{t: t, state: kv.NewMap(), now: 1_000_000}
+	w := &world{t: t, state: kv.NewMap(), now: 1_000_000}
+	t.Cleanup(w.runConditions)
+	return w
 }
 
 // founded is a world with a network of two partitions and nodes with so many CPUs
@@ -52,6 +57,7 @@ func (w *world) try(m proto.Message) (*messages.Changed, *messages.Error) {
 	w.index++
 	w.now += 1000
 	w.log = append(w.log, command)
+	w.entries.Add(w.index, w.now, command)
 	over := kv.NewOverlay(w.state)
 	result, err := Machine{Supports: testLevel}.Apply(over, w.index, w.now, command)
 	if err != nil {

@@ -35,8 +35,13 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 			return !l.sees(rec) || !tags.Match(rec.Call, q.Tags, q.SkipProtected) || q.Tracking != "" && messages.CallIDFrom(rec.Tracking) != run
 		})
 	}
+	places = narrowAwaiting(view, q, places)
 	page := &messages.CallPage{Total: int64(len(places))}
 	if !q.Ascend {
+		if q.Until > 0 {
+			last := upTo(view, q.Until, call.Last)
+			places = slices.DeleteFunc(places, func(place uint64) bool { return place > last })
+		}
 		slices.Reverse(places)
 	}
 	if len(cursor) == 8 {
@@ -64,6 +69,22 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 		page.Calls = append(page.Calls, rec.Call)
 	}
 	return page
+}
+
+// narrowAwaiting applies the filters states and since, and the name of a workflow.
+func narrowAwaiting(view kv.View, q *messages.ListCallsRequest, places []uint64) []uint64 {
+	// Any open state matches, because a suspended call is queued but is shown as running.
+	if set := readStates(q.States, q.Unfinished); set != every && set&unended == 0 {
+		return nil
+	}
+	var first uint64
+	if q.Since > 0 {
+		first = firstSince(view, q.Since)
+	}
+	named := q.Socket == messages.WorkflowSocket && q.Name != ""
+	return slices.DeleteFunc(places, func(place uint64) bool {
+		return place < first || named && call.At(view, call.Place{Seq: place}).Name != q.Name
+	})
 }
 
 // socketNumbers returns the sockets that a list selects, or nil for all.

@@ -124,7 +124,7 @@ func (i *instance) release(checked bool) {
 // isIntact reports whether the stored fields are as the last method left them, and warns otherwise. The
 // warning goes to the log of a, or to slog if a is nil.
 func (i *instance) isIntact(a *attempt, when string) bool {
-	text, err := marshal(i.value)
+	text, err := schema.Remarshal(i.value, i.current)
 	if err == nil && schema.Compare(i.value, text, i.current) != schema.Different {
 		return true
 	}

@@ -59,12 +59,14 @@ type callContext struct {
 	Maps              []mapInfo
 	Snoozes           int
 	Turn              *turn
-	Step              struct {
-		Name, Parent, Kind string
-		Request            int
-		sentTags
-	}
-	sentTags // for a step, those of its parent
+	Step              stepContext
+	sentTags          // for a step, those of its parent
+}
+
+type stepContext struct {
+	Name, Parent, Kind string
+	Request            int
+	sentTags
 }
 
 type attemptKey struct{}

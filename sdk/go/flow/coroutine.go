@@ -25,6 +25,7 @@ func (c *coroutine) start(body func(), failed func(error)) {
 }
 
 func (c *coroutine) root(body func(), failed func(error)) {
+	growStack(0)
 	returned := false
 	defer func() {
 		if recovered := recover(); !c.evicted.Load() {

@@ -61,7 +61,7 @@ func (s *state) check(blobs blobStore, by reader, text raw) error {
 }
 
 func (s *state) marshal() (raw, error) {
-	text, err := marshal(s.value)
+	text, err := schema.Remarshal(s.value, s.loaded)
 	if err != nil {
 		return nil, rejectf(ErrBadResult, "cannot encode the actor's state: %v", err)
 	}

@@ -26,7 +26,7 @@ import (
 const operations = 2000 // in each round
 
 var (
-	baseline   = os.Getenv("BASELINE")          // a checkout of release 0.5.0
+	baseline   = os.Getenv("BASELINE")          // a checkout of release 0.5.0, or its bin/reads.test from an earlier run
 	serveLoads = os.Getenv("SERVE_LOADS") != "" // run the loads that the input names
 )
 
@@ -182,9 +182,12 @@ func (r *readBench) writerP99(readers int) float64 {
 	return float64(latencies[(len(latencies)-1)*99/100])
 }
 
-// launchBaseline starts this benchmark in the older release, and returns its method cost.
-func launchBaseline(b *testing.B) (cost func(load string) float64) {
+// buildBaseline compiles this benchmark in the older release, and returns the program's path.
+func buildBaseline(b *testing.B) string {
 	root, replaced := must(filepath.Abs(baseline)), map[string]string{}
+	if !must(os.Stat(root)).IsDir() {
+		return root
+	}
 	dir, program, overlay := filepath.Join(root, "sdk/go/flownode"), filepath.Join(root, "bin/reads.test"), filepath.Join(b.TempDir(), "overlay.json")
 	for _, name := range []string{"export_test.go", "reads_benchmark_test.go"} {
 		replaced[filepath.Join(dir, name)] = must(filepath.Abs(name))
@@ -195,7 +198,12 @@ func launchBaseline(b *testing.B) (cost func(load string) float64) {
 	if out, err := build.CombinedOutput(); err != nil {
 		b.Fatalf("%v: %s", err, out)
 	}
-	c := exec.Command(program, "-test.run=^$", "-test.bench=^BenchmarkReads$", "-test.benchtime=1x")
+	return program
+}
+
+// launchBaseline starts this benchmark in the older release, and returns its method cost.
+func launchBaseline(b *testing.B) (cost func(load string) float64) {
+	c := exec.Command(buildBaseline(b), "-test.run=^$", "-test.bench=^BenchmarkReads$", "-test.benchtime=1x")
 	c.Env = append(os.Environ(), "SERVE_LOADS=1")
 	c.Stderr = os.Stderr
 	input, output := must(c.StdinPipe()), bufio.NewScanner(must(c.StdoutPipe()))

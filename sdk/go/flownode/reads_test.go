@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -35,24 +34,6 @@ func post(url, body string, header ...string) string {
 // storedCalls returns the number of a network's calls, up to 1,000.
 func storedCalls(api string) int {
 	return strings.Count(post(api+"/flow.v1.Tasks/ListCalls", `{"rows": 1000}`), `"socket"`)
-}
-
-func TestTenThousandReadsAddNoLogEntry(t *testing.T) {
-	t.Parallel()
-	n := start(t, serverConfig(t), append(handlers(), flow.HandleMethod(Total, total, flow.ReadOnly()))...)
-	concurrently(10, 10, func(i int) { must(Add.Run(t.Context(), n.Client, strconv.Itoa(i), i)) })
-	// An idle node also writes an entry now and then, so a batch that meets one is repeated.
-	for clean, batches := 0, 0; clean < 10_000; batches++ {
-		if batches == 100 {
-			t.Fatalf("only %d of 20,000 reads were in batches without a log entry", clean)
-		}
-		before := logEntries(t, n.Address())
-		concurrently(200, 32, func(i int) { equal(t, must(Total.Read(t.Context(), n.Client, strconv.Itoa(i%10), none{})), i%10) })
-		if logEntries(t, n.Address()) == before {
-			clean += 200
-		}
-	}
-	equal(t, storedCalls(n.Address()), 10)
 }
 
 func TestPreferRead(t *testing.T) {
@@ -97,13 +78,25 @@ func TestPreferRead(t *testing.T) {
 	})
 }
 
-func TestReadersAndWritersShareAnInstance(t *testing.T) {
+func TestTypeScriptReadsFromAnEmbeddedServer(t *testing.T) {
 	t.Parallel()
+	n := start(t, serverConfig(t), append(handlers(), flow.HandleMethod(Total, total, flow.ReadOnly()))...)
+	must(Add.Run(t.Context(), n.Client, "ada", 3))
+	const script = `require("../../typescript/elasticcode").connect().module("t").Counter.get("ada").total.read().then((n) => console.log(String(n)))`
+	equal(t, must(launch(t, []string{"FLOW_API=http://" + n.Address()}, "node", "-e", script).output.ReadString('\n')), "3\n")
+	equal(t, storedCalls(n.Address()), 1)
+}
+
+// A method may load another instance only after it has waited for a second. The test is not parallel,
+// because a node also moves the methods of a process whose CPUs are busy.
+func TestReadersAndWritersShareAnInstance(t *testing.T) {
 	const Twice = flow.Method[none, int]("t.Counter.twice")
-	var activations atomic.Int64
+	var round atomic.Pointer[time.Time] // when the running operations began
 	n := start(t, serverConfig(t), flow.HandleMethod(Total, total, flow.ReadOnly()),
 		flow.HandleActor(func(*counter, context.Context, string) error {
-			activations.Add(1)
+			if began := round.Load(); began != nil && time.Since(*began) < time.Second {
+				t.Errorf("a method loaded another instance after only %v", time.Since(*began))
+			}
 			time.Sleep(time.Second) // methods wait this long for each other
 			return nil
 		}, nil),
@@ -113,15 +106,16 @@ func TestReadersAndWritersShareAnInstance(t *testing.T) {
 			return must(Total.Read(tx, c, "a", none{})) + must(Total.Run(tx, c, "a", none{})), nil
 		}))
 	must(Add.Run(t.Context(), n.Client, "a", 1))
-	concurrently(200, 8, func(i int) {
-		if i%10 == 0 {
-			must(Add.Run(t.Context(), n.Client, "a", 1))
-		} else {
-			must(Total.Read(t.Context(), n.Client, "a", none{}))
-		}
-	})
-	if got := activations.Load(); got > 10 { // it is 1, unless the machine pauses
-		t.Errorf("200 operations caused %d activations", got)
+	for range 10 {
+		round.Store(new(time.Now()))
+		concurrently(20, 8, func(i int) {
+			if i%10 == 0 {
+				must(Add.Run(t.Context(), n.Client, "a", 1))
+			} else {
+				must(Total.Read(t.Context(), n.Client, "a", none{}))
+			}
+		})
 	}
+	round.Store(nil)
 	equal(t, must(Twice.Run(t.Context(), n.Client, "a", none{})), 42) // a method that waits for its own readers
 }

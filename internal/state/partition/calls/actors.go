@@ -96,7 +96,7 @@ func setReminder(ctx *apply.Context, parent *call.Record, r *messages.Reminder) 
 	if !ok {
 		return
 	}
-	id := UnusedID(ctx, parent, messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group))
+	id := UnusedID(ctx, parent.ID(), messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group))
 	e := &messages.Enqueue{Parent: parent.Id, Delay: r.After}
 	if plant.On(plant.ReminderInherits) {
 		e.RunTags = parent.RunTags

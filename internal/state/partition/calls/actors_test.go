@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
@@ -226,6 +227,7 @@ func TestSetStateChecksTheHolderAndTheTag(t *testing.T) {
 }
 
 func TestAdditionsConflictOnlyWithReplacements(t *testing.T) {
+	conditions.Skip(t, "the test sends old tags, which contain the time and a counter", conditions.Downtime, conditions.Twin)
 	w := cartWorld(t)
 	set := func(state, tag string, upTo uint32) *messages.SetState {
 		return &messages.SetState{Processor: "P", Class: "Cart", ActorId: "ada", Replace: true, State: []byte(state), ExpectTag: &tag, AddUpTo: upTo}
@@ -311,6 +313,7 @@ func TestMethodPrefersTheSlotThatWroteTheState(t *testing.T) {
 }
 
 func TestChildThatNeedsAHeldKeyFails(t *testing.T) {
+	conditions.Skip(t, "the test names a scope by its number", conditions.Twin)
 	w := cartWorld(t)
 	w.Invoke("add", "ada", "holder")
 	held := fmt.Sprintf("%d/%d/ada", Partition, w.Get("holder").Scope)

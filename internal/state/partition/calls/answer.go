@@ -23,7 +23,7 @@ func answer(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.
 	rec.Note(ctx.Now, call.Postrun, howLong(c))
 	ctx.Leave(k, rec.State, rec.Size)
 	rec.State, rec.Expires, rec.Session, rec.Slot = messages.CallState_QUEUED, 0, "", ""
-	rec.Workflow = rec.AnswerID().Bytes()
+	rec.Workflow = UnusedIfReused(ctx, rec.ID(), rec.AnswerID()).Bytes()
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
 	ctx.Enter(k, rec.State, rec.Size)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)

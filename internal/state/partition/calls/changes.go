@@ -165,7 +165,7 @@ func sendRequests(ctx *apply.Context, rec *call.Record, requests []*messages.Req
 	for i, r := range requests {
 		digest := messages.AppendArguments(binary.AppendUvarint([]byte(r.Socket), uint64(len(r.Socket))), r.Arguments)
 		if !r.Kind.Answers() {
-			ids[i] = UnusedID(ctx, rec, messages.ChildID(rec.ID(), nil, digest, uint32(i), RequestPartition(ctx, r)))
+			ids[i] = UnusedID(ctx, rec.ID(), messages.ChildID(rec.ID(), nil, digest, uint32(i), RequestPartition(ctx, r)))
 			ctx.Send(ctx, rec, r, ids[i], nil)
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -121,6 +122,7 @@ func TestImportLeavesTheActorOfAStartedDurableMethodAlone(t *testing.T) {
 }
 
 func TestImportedRemindersFireWhenDueAndRestartExpiry(t *testing.T) {
+	conditions.Skip(t, "an imported reminder's ID derives from the time and a counter", conditions.Downtime, conditions.Twin)
 	w := importCart(t, func(c *messages.ConfigureSocket) { c.Expire = 1000 })
 	due := w.Now + 5_000_123
 	later, overdue := imported("later", ""), imported("overdue", "{}")
@@ -141,6 +143,7 @@ func TestImportedRemindersFireWhenDueAndRestartExpiry(t *testing.T) {
 }
 
 func TestStagedEntriesAppearTogetherOrExpire(t *testing.T) {
+	conditions.Skip(t, "staged entries are numbered for the whole partition, and expire during a downtime", conditions.Downtime, conditions.Twin)
 	w := importCart(t)
 	stage := func(id string, generation uint64, entries ...string) uint64 {
 		a := imported(id, "", entries...)
@@ -188,6 +191,7 @@ func TestInvalidImportWritesNoActor(t *testing.T) {
 }
 
 func TestPagesOfActorDataHaveEachActorOnce(t *testing.T) {
+	conditions.Skip(t, "an imported reminder's ID derives from the time and a counter", conditions.Downtime, conditions.Twin)
 	w, want := importCart(t), map[string]bool{}
 	var actors []*messages.ActorData
 	for i := range 60 {

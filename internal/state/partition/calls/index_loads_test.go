@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
@@ -168,6 +169,7 @@ func nextLoad(w *World) *messages.Start {
 }
 
 func TestLoadedIndexesAgreeWithMethodsOrAreUnavailable(t *testing.T) {
+	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w, r, states := valueWorld(t), rand.New(rand.NewPCG(1, 101)), map[string]string{}
 	d, loaders := centsIndex(w, "7"), map[*messages.Start]*messages.IndexLoader{}
 	configureIndexes(w, d)
@@ -211,6 +213,7 @@ func TestLoadedIndexesAgreeWithMethodsOrAreUnavailable(t *testing.T) {
 }
 
 func TestAFailedLoadIsNamedAndRetried(t *testing.T) {
+	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w, cents := valueWorld(t), &messages.ActorFilter{Attribute: "cents"}
 	w.Do(stateChange("ada", `{"dollars":2}`))
 	d := centsIndex(w, "", "dollars")
@@ -234,6 +237,7 @@ func TestAFailedLoadIsNamedAndRetried(t *testing.T) {
 }
 
 func TestOnlyTheDeclaringCodeLoadsAnIndex(t *testing.T) {
+	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w := valueWorld(t)
 	w.Do(stateChange("ada", "{}"))
 	other := centsIndex(w, "7")
@@ -267,6 +271,7 @@ func TestAnIndexWithMovedValuesIsUnavailable(t *testing.T) {
 }
 
 func TestAnUnassignedFieldThatIsConvertedBackHasItsDefault(t *testing.T) {
+	conditions.Skip(t, "a load quotes the states, and its ID derives from the time and a counter", conditions.Large, conditions.Downtime, conditions.Twin)
 	w := valueWorld(t)
 	w.Do(stateChange("ada", `{"cents":{"$flow.moved":"dollars"}}`))
 	d := centsIndex(w, "", "dollars")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
@@ -179,6 +180,7 @@ func TestLookupWaitsForItsBuild(t *testing.T) {
 }
 
 func TestDroppedIndexIsDeletedInPiecesAndSparesOthers(t *testing.T) {
+	conditions.Skip(t, "processor Q is never configured, so it cannot be deleted", conditions.Leaks, conditions.Large)
 	w := indexWorld(t)
 	const actors = apply.MaxWork + 10
 	for i := range actors {

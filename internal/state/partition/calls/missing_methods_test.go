@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -85,6 +86,7 @@ func TestCallsOfAMissingMethodStallInOrder(t *testing.T) {
 }
 
 func TestReminderOfAMissingMethodBlocksNothing(t *testing.T) {
+	conditions.Skip(t, "a notice's ID derives from the position of its call", conditions.Twin)
 	w := rolloutWorld(t, plainMethod)
 	for _, id := range []string{"ada", "bob"} {
 		w.Commit(w.Invoke("add", id, id)[0], sweepEverySecond())

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -159,6 +160,7 @@ func TestResolutionEndsOnlyAStalledCall(t *testing.T) {
 }
 
 func TestEachStallCausesOneNotice(t *testing.T) {
+	conditions.Skip(t, "a notice's ID derives from the position of its call", conditions.Twin)
 	w := outageWorld(t, stalling)
 	w.Socket("alert", stalling)
 	serveCommit(w, "c1", func(c *messages.ConfigureProcessor) { c.OnStall = "alert" })

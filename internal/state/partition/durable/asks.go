@@ -18,6 +18,7 @@ const asksInline = 16
 func Ask(ctx *apply.Context, m *messages.Ask) (*messages.Reply, *messages.Error) {
 	if id := messages.CallIDFrom(m.GetCall().GetId()); calls.IsForeign(ctx, id, m.Step) && calls.Known(ctx, id) {
 		reportAsk(ctx, m, calls.ReasonIDInUse)
+		reportAnswer(ctx, m.Answer, calls.ReasonIDInUse) // the sender may never await the reply
 		return &messages.Reply{}, nil
 	}
 	reply, refusal := ask(ctx, m)
@@ -47,7 +48,9 @@ func ask(ctx *apply.Context, m *messages.Ask) (*messages.Reply, *messages.Error)
 		return nil, messages.Errorf(messages.Invalid, op, "call "+asked.String(), "only a durable function can reply, and %s is not one", rec.Name).
 			WithHint("send a workflow an answer instead")
 	}
-	m.Answer.Id = id.String()
+	if len(m.Answer.Sender) == 0 { // otherwise SendAnswer has chosen it
+		m.Answer.Id = id.String()
+	}
 	to, refusal := receiver(ctx, op, rec, m.Answer)
 	if refusal != nil {
 		return nil, refusal

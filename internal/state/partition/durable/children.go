@@ -40,7 +40,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		}
 		return stored
 	}
-	id := calls.UnusedID(ctx, rec, messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, requests.Partition(ctx, r)))
+	id := calls.UnusedID(ctx, rec.ID(), messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, requests.Partition(ctx, r)))
 	step := &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops, Commit: childCommit(ctx, k, h, r),
 		Supervised: ctx.Partition.Level >= messages.LevelChildren, Closure: closure}
 	if r.Kind == messages.RequestKind_REQUEST_WORKFLOW && h.Pin != "" && ctx.Partition.Level >= messages.LevelChildren {
@@ -104,7 +104,7 @@ func stopChildren(ctx *apply.Context, seq uint64, from uint32) int {
 // retention can drop the child.
 func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 	h, ok := headOf(ctx, messages.CallIDFrom(m.Parent))
-	if !ok || h.Number != m.Step.Round {
+	if !ok || h.Number != m.Step.Round || isOfEarlierRun(ctx, h, m) {
 		if failed(m.State) {
 			orphan(ctx, messages.CallIDFrom(m.Call))
 		}
@@ -134,6 +134,19 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 	default:
 		wake(ctx, h.Seq)
 	}
+}
+
+// isOfEarlierRun reports whether a child is known to belong to an earlier call with its parent's ID.
+func isOfEarlierRun(ctx *apply.Context, h *journal.Head, m *messages.EndedStep) bool {
+	id := messages.CallIDFrom(m.Call)
+	if !calls.Reusable(ctx, messages.CallIDFrom(m.Parent)) {
+		return false
+	}
+	if child, open := h.Child(ctx.Tx, m.Step.Request); open && (child.ID == id || h.Rewind.Count == 0) {
+		return child.ID != id
+	}
+	place, stored := call.Find(ctx.Tx, id)
+	return stored && place.Seq < h.Seq
 }
 
 func headOf(ctx *apply.Context, id messages.CallID) (*journal.Head, bool) {

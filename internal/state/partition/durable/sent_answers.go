@@ -61,7 +61,7 @@ func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored
 			rec.Note(ctx.Now, call.Undelivered, stored.Event+": "+f.Message)
 		}
 	case asks:
-		id = calls.UnusedID(ctx, rec, id)
+		id = calls.UnusedID(ctx, rec.ID(), id)
 		Journals{}.SendAnswer(ctx, rec, r, to, id, &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops})
 		h.AddChild(ctx.Tx, journal.Child{Request: r.Number, Turn: h.Turns + 1, ID: id})
 		stored.Call = id.Bytes()
@@ -74,7 +74,11 @@ func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored
 // earlier requests.
 func (Journals) SendAnswer(ctx *apply.Context, sender *call.Record, r *messages.Request, to, id messages.CallID, step *messages.Step) {
 	account := calls.AccountOf(ctx, ctx.MustSocket(sender.Socket))
-	a := &messages.Answer{Event: r.Event, Path: r.Path, Refuse: r.Refusal != nil, Reason: r.GetRefusal(), By: account, Id: id.String(),
+	key := calls.AnswerKey(ctx, sender, id)
+	if step == nil { // no journal refers to the ID
+		id = key
+	}
+	a := &messages.Answer{Event: r.Event, Path: r.Path, Refuse: r.Refusal != nil, Reason: r.GetRefusal(), By: account, Id: key.String(),
 		AnyOwner: r.AnyOwner, Sender: sender.Id}
 	if given := r.Arguments.GetPositional(); len(given) > 0 {
 		a.Value = given[0]

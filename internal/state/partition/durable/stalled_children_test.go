@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -86,6 +87,7 @@ func TestStalledChildOfAnEndedParentFollowsDeployments(t *testing.T) {
 }
 
 func TestSnoozeStallsADurableCallWithANotice(t *testing.T) {
+	conditions.Skip(t, "a notice's ID derives from the position of its call", conditions.Twin)
 	w := stallWorld(t)
 	w.Do(&messages.ConfigureProcessor{Processor: "P", Commit: "c1", Status: "running", OnStall: "A"})
 	w.Answer(w.begin("f"), messages.Outcome_EXCEPTION, func(c *messages.Complete) { c.Snooze = &messages.Snooze{} })

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -203,6 +204,7 @@ func TestTurnsAndStepsShareOneStream(t *testing.T) {
 }
 
 func TestTurnWithInvalidItemsStallsAndEmitsNothing(t *testing.T) {
+	conditions.Skip(t, "the error states the size of the items", conditions.Large)
 	for reason, items := range map[string][][]byte{
 		"an item is not JSON": texts("1", "{"),
 		"4097 items":          slices.Repeat(texts("1"), messages.MaxTurnItems+1),

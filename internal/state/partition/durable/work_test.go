@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -84,6 +85,7 @@ func TestForceCancelsManyDescendantsInSteps(t *testing.T) {
 }
 
 func TestRerunsOfOneCommandCopyALimitedSize(t *testing.T) {
+	conditions.Skip(t, "the test stores false sizes")
 	w := newWorld(t)
 	names := []string{"huge", "large", "next"}
 	for _, name := range names {

@@ -35,17 +35,22 @@ func Arrive(ctx *apply.Context, m *messages.Arrive) (*messages.Reply, *messages.
 // Deliver turns a plug's message into a call, queues it at a gate, or makes it a dead letter. It
 // never rejects the message, because the source no longer has it.
 func Deliver(ctx *apply.Context, m *messages.Arrive) {
-	id := messages.CallIDFrom(m.Id)
+	parent, id, replaced := messages.CallIDFrom(m.Parent), messages.CallIDFrom(m.Id), false
 	if calls.Known(ctx, id) {
-		return
+		if id, replaced = calls.ReplacementID(ctx, parent, id); !replaced {
+			return
+		}
 	}
 	a := &messages.Arrival{
-		Id: m.Id, Socket: m.Socket, Name: m.Name, Argument: m.Argument, Value: m.Value, Plug: m.Plug, PlugName: m.PlugName,
+		Id: id.Bytes(), Socket: m.Socket, Name: m.Name, Argument: m.Argument, Value: m.Value, Plug: m.Plug, PlugName: m.PlugName,
 		Owner: m.Owner, Priority: m.Priority, Tracking: m.Tracking, Parent: m.Parent,
 		Taskparent: m.Taskparent, Flowparent: m.Flowparent, Hops: m.Hops, Trace: m.Trace, RunTags: m.RunTags,
 	}
 	k, ok := ctx.Socket(m.Socket)
 	switch {
+	case replaced && parent.Partition() != ctx.Group:
+		NewDeadLetter(ctx, a, calls.ReasonIDInUse)
+		return
 	case !ok || k.Stage == socket.Removed:
 		NewDeadLetter(ctx, a, storedtext.TargetGone.At(ctx.Partition.Level, m.Name))
 		return

@@ -65,6 +65,7 @@ func (w *World) Entry(all ...proto.Message) (results []messages.Result) {
 	}
 	over := kv.NewOverlay(w.State)
 	w.Index++
+	w.log.Add(w.Index, w.Now, commands...)
 	results, err := (&partition.Machine{Group: Partition}).ApplyEntry(over, w.Index, w.Now, commands)
 	if err != nil {
 		w.T.Fatal(err)
@@ -78,6 +79,7 @@ func (w *World) Entry(all ...proto.Message) (results []messages.Result) {
 	if err := partition.Check(w.State); err != nil {
 		w.T.Fatal(err)
 	}
+	w.checked = w.State.Clone()
 	return results
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
@@ -27,10 +28,18 @@ type World struct {
 	State *kv.Map
 	Now   int64
 	Index uint64
+
+	log     conditions.Log
+	checked *kv.Map // the state after the latest command; some tests then corrupt State
 }
 
+// NewWorld returns a partition with processor P and socket A. When the test has passed, its commands
+// are replayed under the conditions of package conditions.
 func NewWorld(t testing.TB) *World {
 	w := &World{T: t, State: kv.NewMap(), Now: AMomentAgo}
+	t.Cleanup(func() {
+		(&Scenario{Group: Partition, Log: &w.log, State: w.checked, Now: w.Now}).Suite().Run(t)
+	})
 	w.Do(&messages.ConfigureProcessor{Processor: "P", Name: "proc", Commit: "c1", Status: "running", Retries: 2, Retrydelay: 1000, Timelimit: 5000})
 	w.Socket("A")
 	return w
@@ -44,6 +53,7 @@ func (w *World) Try(m proto.Message) messages.Result {
 		w.T.Fatal(err)
 	}
 	w.Index++
+	w.log.Add(w.Index, w.Now, c)
 	over := kv.NewOverlay(w.State)
 	r, err := (&partition.Machine{Group: Partition, Supports: messages.FeatureLevel}).Apply(over, w.Index, w.Now, c)
 	if err != nil {
@@ -56,6 +66,7 @@ func (w *World) Try(m proto.Message) messages.Result {
 	if err := partition.Check(w.State); err != nil {
 		w.T.Fatalf("after %T %v: %v", m, m, err)
 	}
+	w.checked = w.State.Clone()
 	return r
 }
 

@@ -50,7 +50,8 @@ func publish(ctx *apply.Context, m *messages.Publish, limited bool) (*messages.R
 	}
 	copies := make([]*messages.Copy, len(takers))
 	for i, t := range plant.InMapOrder(plant.MapOrder, takers) {
-		copies[i] = &messages.Copy{Id: messages.DeriveCallID(id.String(), t.Socket, 0, messages.GroupID(t.Partition)).Bytes(), Socket: t.Socket, Name: t.Name}
+		child := calls.UnusedIfReused(ctx, id, messages.DeriveCallID(id.String(), t.Socket, 0, messages.GroupID(t.Partition)))
+		copies[i] = &messages.Copy{Id: child.Bytes(), Socket: t.Socket, Name: t.Name}
 	}
 	result := resultOf(copies)
 	record(ctx, q, id, m, result)
@@ -193,6 +194,9 @@ func FanOut(ctx *apply.Context, f *messages.FanOut) (*messages.Reply, *messages.
 func Deliver(ctx *apply.Context, m *messages.Publish, c *messages.Copy) {
 	id := messages.CallIDFrom(c.Id)
 	if calls.Known(ctx, id) {
+		if unused, ok := calls.ReplacementID(ctx, messages.CallIDFrom(m.GetId()), id); ok {
+			gates.NewDeadLetter(ctx, asArrival(m, c, unused), calls.ReasonIDInUse)
+		}
 		return
 	}
 	k, ok := ctx.Socket(c.Socket)
@@ -200,14 +204,19 @@ func Deliver(ctx *apply.Context, m *messages.Publish, c *messages.Copy) {
 		k = expectSocket(ctx, c)
 	}
 	if k.Stage != socket.Open {
-		gates.NewDeadLetter(ctx, &messages.Arrival{Id: c.Id, Socket: c.Socket, Name: c.Name, Arguments: m.GetArguments(), Owner: m.GetOwner(),
-			Priority: m.GetPriority(), Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, storedtext.TargetGone.At(ctx.Partition.Level, k.Config.Name))
+		gates.NewDeadLetter(ctx, asArrival(m, c, id), storedtext.TargetGone.At(ctx.Partition.Level, k.Config.Name))
 		return
 	}
 	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: m.GetArguments(), Owner: m.GetOwner(), Priority: m.GetPriority(),
 		Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, call.Size(m.GetArguments()))
 	rec.RoutingKey = m.GetRoutingKey()
 	calls.Wait(ctx, k, rec)
+}
+
+// asArrival returns a copy in the form of a dead letter.
+func asArrival(m *messages.Publish, c *messages.Copy, id messages.CallID) *messages.Arrival {
+	return &messages.Arrival{Id: id.Bytes(), Socket: c.Socket, Name: c.Name, Arguments: m.GetArguments(), Owner: m.GetOwner(),
+		Priority: m.GetPriority(), Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}
 }
 
 // expectSocket makes a socket that a queue's home partition has heard of before this

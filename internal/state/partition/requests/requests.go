@@ -86,12 +86,7 @@ func SendCall(ctx *apply.Context, m *messages.SendCall) (*messages.Reply, *messa
 func deliver(ctx *apply.Context, m *messages.SendCall) {
 	id := messages.CallIDFrom(m.Call.Id)
 	if isStep := m.Step.GetClosure() != nil; isStep && calls.KnownChild(ctx, messages.CallIDFrom(m.Call.Parent), id) || !isStep && calls.Known(ctx, id) {
-		if calls.IsForeign(ctx, id, m.Step) {
-			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
-		} else if unused, ok := calls.DeadLetterID(ctx, m); ok {
-			m.Call.Id = unused.Bytes()
-			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
-		}
+		rejectKnown(ctx, m)
 		return
 	}
 	k, ok := ctx.Socket(m.Call.Socket)
@@ -103,6 +98,25 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
 	if !calls.StartStep(ctx, k, rec) {
 		calls.Wait(ctx, k, rec)
+	}
+}
+
+// rejectKnown fails a call whose ID is in use, unless it is a duplicate.
+func rejectKnown(ctx *apply.Context, m *messages.SendCall) {
+	parent, id := messages.CallIDFrom(m.Call.Parent), messages.CallIDFrom(m.Call.Id)
+	if m.Step == nil {
+		if unused, ok := calls.ReplacementID(ctx, parent, id); ok {
+			m.Call.Id = unused.Bytes()
+			fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
+		}
+		return
+	}
+	if !calls.IsForeign(ctx, id, m.Step) {
+		return
+	}
+	fail(ctx, m, messages.FailureInvalid, calls.ReasonIDInUse)
+	if home := messages.CallIDFrom(m.Call.Flowparent).Partition(); home != ctx.Group { // the parent may never await the call
+		values.Mail(ctx, home, &messages.Undelivered{Call: m.Call.Flowparent, Note: call.Said(m.Name + ": " + calls.ReasonIDInUse)})
 	}
 }
 

@@ -23,7 +23,11 @@ func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope, tie r
 		d.Ended = ctx.Now // so that reads can report the erasure of an old call too
 	}
 	until := d.Ended + apply.Remembered.Microseconds() + tie.extra
-	if ForgetTimer(ctx.Gaps(), until).At <= ctx.Now && mayForget(ctx, d.First, d.Ended) && !tie.original {
+	e := dedup.Entry{ID: d.First, Until: until, Repaired: tie.original}
+	if tie.extra > 0 && ctx.Partition.Level >= messages.LevelDirectSteps {
+		e.Ended, e.Age = d.Ended, until-d.Ended
+	}
+	if ForgetTimer(ctx.Gaps(), until).At <= ctx.Now && mayForget(ctx, d.First, d.Ended) && !tie.original && !originalMayExist(ctx, e) {
 		ctx.Partition.Forgot(d.First, d.Ended)
 		return
 	}
@@ -31,11 +35,17 @@ func remember(ctx *apply.Context, d call.Dropped, scope messages.KeyScope, tie r
 		d.Scope = scope
 	}
 	dedup.Keep(ctx.Tx, d, until)
-	if tie.original {
-		dedup.Entry{ID: d.First, Until: until, Repaired: true}.Postpone(ctx.Tx, until)
+	if e.Repaired || e.Age > 0 {
+		e.Postpone(ctx.Tx, until)
 	}
 	ctx.Partition.Remembered++
 	forgetAt(ctx, until)
+}
+
+// originalMayExist reports whether a rerun's original can still be stored. ForgetTimer counts only the
+// gaps of the last window, but earlier gaps have also kept the original.
+func originalMayExist(ctx *apply.Context, e dedup.Entry) bool {
+	return e.Age > 0 && ctx.Gaps().Due(e.Ended, e.Age) > ctx.Now
 }
 
 // forgetAt schedules the next cleanup of IDs, unless one is due sooner.
@@ -75,7 +85,7 @@ func Forget(ctx *apply.Context, budget int) int {
 		forgetAt(ctx, next)
 	}
 	for _, e := range due {
-		if !mayForget(ctx, e.ID, e.Until-window) || e.Repaired && LatestRepair(ctx.Tx, e.ID) != e.ID {
+		if !mayForget(ctx, e.ID, e.Until-window) || originalMayExist(ctx, e) || e.Repaired && LatestRepair(ctx.Tx, e.ID) != e.ID {
 			e.Postpone(ctx.Tx, ctx.Now+window)
 			forgetAt(ctx, ctx.Now+window)
 			continue

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -230,6 +231,7 @@ func TestDroppingDoesBoundedWork(t *testing.T) {
 
 // A partition that is too busy to tick drops calls as other calls end.
 func TestCallsThatEndDropOthers(t *testing.T) {
+	conditions.Skip(t, "calls above the count limit are dropped at any age", conditions.Downtime)
 	const keep, calls = 8, 60
 	w := NewWorld(t)
 	w.Socket("A", Keeping(&messages.Retention{Calls: keep}))

@@ -138,7 +138,8 @@ func end(ctx *apply.Context, rec *call.Record, e *workflow.End) {
 		return
 	}
 	why := workflow.Told(e.Failure)
-	other := accept(ctx, messages.StepID(rec.ID(), 0, 0, ctx.Group), lineage.Submitted(rec.Call, nil, &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
+	id := calls.UnusedIfReused(ctx, rec.ID(), messages.StepID(rec.ID(), 0, 0, ctx.Group))
+	other := accept(ctx, id, lineage.Submitted(rec.Call, nil, &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
 		Owner: rec.Owner, Priority: rec.Priority, Tags: ctx.ChildTags(rec.Call, nil)}), rec.Name+" on_error")
 	other.Hops = rec.Hops + 1
 	ctx.Recent.Calls.Put(ctx.Tx, other)

@@ -95,7 +95,7 @@ func nextRound(ctx *apply.Context, place uint64, ended *messages.EndedStep, budg
 		legacy = new(workflow.Carryover)
 	}
 	loop := &messages.Loop{Call: before.Call, Round: before.Round + 1, Sockets: before.Sockets}
-	head.Workflow = roundID(ctx, head, loop.Round).Bytes()
+	head.Workflow = calls.UnusedIfReused(ctx, head.ID(), roundID(ctx, head, loop.Round)).Bytes()
 	ctx.Recent.Calls.Put(ctx.Tx, head)
 	next := acceptAnswer(ctx, head, m, ended.Call, &messages.Step{Loop: loop, Trail: ended.Step.Trail})
 	if workflow.Load(ctx.Tx, place).Rerun != nil {

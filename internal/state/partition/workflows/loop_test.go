@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -173,6 +174,7 @@ func TestARoundComesFromAnotherPartition(t *testing.T) {
 }
 
 func TestImmediateCycleIsRejected(t *testing.T) {
+	conditions.Skip(t, "the condition cannot enlarge the equal arguments within an encoded workflow", conditions.Large)
 	const same, other = `{"run":"emit_one","input":false,"args":["call"]}`, `{"run":"emit_two","args":[1]}`
 	for _, c := range []struct {
 		answers []string

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
@@ -66,11 +67,24 @@ func pastRound(ctx *apply.Context, head *call.Record, round uint32) (*call.Recor
 			break
 		}
 		head = call.At(ctx.Tx, place)
-		if place, ok = call.Find(ctx.Tx, roundID(ctx, head, round)); ok {
-			return call.At(ctx.Tx, place), true
+		if rec, ok := findRound(ctx, head, round); ok {
+			return rec, true
 		}
 	}
 	return nil, false
+}
+
+// findRound returns a round of a call's loop. It skips those of earlier calls with the same ID.
+func findRound(ctx *apply.Context, head *call.Record, round uint32) (*call.Record, bool) {
+	for id := roundID(ctx, head, round); ; id = calls.NextID(id) {
+		place, ok := call.Find(ctx.Tx, id)
+		if !ok {
+			return nil, false
+		}
+		if place.Seq > head.Seq || !calls.Reusable(ctx, head.ID()) {
+			return call.At(ctx.Tx, place), true
+		}
+	}
 }
 
 // pastSteps returns the IDs of a rerun's step in the earlier workflows, newest first.

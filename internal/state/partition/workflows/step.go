@@ -96,6 +96,10 @@ func partitionOf(ctx *apply.Context, p *messages.Part) messages.GroupID {
 
 // beginPart starts a workflow that is a member of a map.
 func beginPart(ctx *apply.Context, home *call.Record, c *messages.Enqueue, which *messages.Step, b workflow.Begin) {
+	if calls.Reusable(ctx, home.ID()) && calls.Known(ctx, messages.CallIDFrom(c.Id)) {
+		failed(ctx, &messages.BeginStep{Call: c, Step: which}, &messages.Failure{Type: messages.FailureInvalid, Message: calls.ReasonIDInUse})
+		return
+	}
 	if b.Takes != nil && ctx.Partition.Level >= messages.LevelWorkflowRetention && resultDropped(ctx, latestMade(ctx, pastSteps(ctx, home, b, ctx.Group))) {
 		failed(ctx, &messages.BeginStep{Call: c, Step: which}, resultGone(ctx))
 		return

@@ -5,24 +5,43 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"unicode/utf8"
 )
 
 // Marshal is [MarshalPlain] with the registered codecs.
-func Marshal(v any) ([]byte, error) {
+func Marshal(v any) ([]byte, error) { return Remarshal(v, nil) }
+
+// Remarshal is [Marshal] for a value whose JSON is probably still earlier. If so, it may return that slice
+// instead of a copy.
+func Remarshal(v any, earlier []byte) ([]byte, error) {
 	if codecs.Load() == nil || v == nil {
-		return MarshalPlain(v)
+		return marshalPlain(v, earlier)
 	}
 	return encode(reflect.ValueOf(v), 0)
 }
 
 // MarshalPlain is json.Marshal without the escapes for HTML.
-func MarshalPlain(v any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
+func MarshalPlain(v any) ([]byte, error) { return marshalPlain(v, nil) }
+
+func marshalPlain(v any, earlier []byte) ([]byte, error) {
+	w := lineWriter{expected: earlier}
+	e := json.NewEncoder(&w)
 	e.SetEscapeHTML(false)
 	err := e.Encode(v)
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), err
+	return w.line, err
+}
+
+// A lineWriter collects one line without its newline. It does not copy a line that it expects.
+type lineWriter struct{ expected, line []byte }
+
+func (w *lineWriter) Write(b []byte) (int, error) {
+	if text := bytes.TrimSuffix(b, []byte("\n")); w.line == nil && bytes.Equal(text, w.expected) {
+		w.line = slices.Clip(w.expected)
+	} else {
+		w.line = append(w.line, text...)
+	}
+	return len(b), nil
 }
 
 func encode(v reflect.Value, depth int) (json.RawMessage, error) {

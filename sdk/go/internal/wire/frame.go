@@ -3,6 +3,7 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/binary"
 	"strconv"
 	"strings"
@@ -130,17 +131,15 @@ func (f Frame) Call() Call {
 }
 
 // Elements splits a valid JSON array that is not empty. It is several times as fast as decoding it.
-func Elements(array []byte) [][]byte {
-	elements := make([][]byte, 0, 4)
+func Elements(array []byte) [][]byte { return AppendElements(make([][]byte, 0, 4), array) }
+
+// AppendElements is like [Elements], but appends to a slice.
+func AppendElements(elements [][]byte, array []byte) [][]byte {
 	start, depth := 1, 0
 	for i := 1; i < len(array)-1; i++ {
 		switch array[i] {
 		case '"':
-			for i++; array[i] != '"'; i++ {
-				if array[i] == '\\' {
-					i++
-				}
-			}
+			i = closingQuote(array, i)
 		case '[', '{':
 			depth++
 		case ']', '}':
@@ -152,6 +151,32 @@ func Elements(array []byte) [][]byte {
 		}
 	}
 	return append(elements, array[start:len(array)-1])
+}
+
+// closingQuote returns the end of the JSON string that starts at i.
+func closingQuote(text []byte, i int) int {
+	const short = 16 // bytes, for which a loop is faster than a search
+	for end := i + short; i < end; {
+		if i++; text[i] == '"' {
+			return i
+		} else if text[i] == '\\' {
+			i++
+		}
+	}
+	for {
+		n := bytes.IndexByte(text[i+1:], '"')
+		if n < 0 {
+			panic("wire: unterminated JSON string")
+		}
+		i += n + 1
+		escapes := 0
+		for text[i-1-escapes] == '\\' {
+			escapes++
+		}
+		if escapes%2 == 0 {
+			return i
+		}
+	}
 }
 
 // A Response ends an attempt.

@@ -15,6 +15,7 @@ import (
 //
 //	R/i/ id(16)            count, state, scope(8) if the state has the bit scoped, content: the calls from id on
 //	R/o/ until(8) id(16)   until when it is remembered; empty, or 1 if a repair has rerun the call
+//	                       for a rerun: 0 or 1 as above, its end(8), and how long it is remembered(8)
 const (
 	ids   = "R/i/"
 	order = "R/o/"
@@ -90,6 +91,9 @@ type Entry struct {
 	ID       messages.CallID
 	Until    int64
 	Repaired bool // the ID leads to a rerun
+
+	// A rerun is remembered for Age after Ended, not counting gaps. Both are 0 for other calls.
+	Ended, Age int64
 }
 
 // Due returns up to limit of the first entries from a time on for which due is true. next is the
@@ -100,7 +104,12 @@ func Due(view kv.View, from int64, limit int, due func(until int64) bool) (some 
 		if len(some) == limit || !due(until) {
 			return some, until
 		}
-		some = append(some, Entry{messages.CallIDFrom(k[len(order)+8:]), until, len(value) > 0})
+		e := Entry{ID: messages.CallIDFrom(k[len(order)+8:]), Until: until}
+		r := codec.Reader{What: "deduplication record", Rest: value}
+		if e.Repaired = r.More() && r.Flag(); r.More() {
+			e.Ended, e.Age = int64(r.Uint64()), int64(r.Uint64())
+		}
+		some = append(some, e)
 	}
 	return some, 0
 }
@@ -115,8 +124,11 @@ func (e Entry) Forget(tx kv.Tx) {
 func (e Entry) Postpone(tx kv.Tx, until int64) {
 	tx.Delete(orderKey(e.Until, e.ID))
 	value := []byte{}
-	if e.Repaired {
-		value = []byte{1}
+	if e.Repaired || e.Age > 0 {
+		value = codec.Flag(value, e.Repaired)
+	}
+	if e.Age > 0 {
+		value = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(value, uint64(e.Ended)), uint64(e.Age))
 	}
 	tx.Set(orderKey(until, e.ID), value)
 }

@@ -1,0 +1,47 @@
+package conformance
+
+import "google.golang.org/protobuf/reflect/protoreflect"
+
+// wholeValues lists the messages and fields that count as one field, with the reason.
+var wholeValues = map[protoreflect.FullName]string{
+	"flow.v1.Object":             "The API passes objects to the model whole. Their settings act in the partitions and agents.",
+	"flow.v1.Processor":          "A processor is the content of an object.",
+	"flow.v1.Sight":              "Only nodes set it.",
+	"flow.v1.OutboxRow.call":     "It only carries the arguments to compare.",
+	"flow.v1.StreamRequest.more": "The field is recursive.",
+}
+
+// fieldsWithoutCases lists the fields whose effect no script shows.
+var fieldsWithoutCases = []struct{ method, paths, reason string }{
+	// These have no effect in their method.
+	{"Tasks/Send", "items.run.timeout items.run.wait_full items.batch.timeout items.batch.wait_full", "SendItem documents that they are ignored."},
+	{"Tasks/ListCalls", "sight", "A client's value is ignored, which a case checks."},
+	{"Actors/Read", policyFields, "Any policy is refused, which a case checks."},
+	{"Workflows/Check", policyFields, "Any policy is refused, which a case checks."},
+	{"Workflows/Check", "order priority protected_tags timeout traceparent wait_full", "They affect only a call that is submitted."},
+	{"Workflows/Ask", "reason", "It belongs to a refusal, and an ask cannot refuse."},
+	{"Objects/Watch", "code_changes pins", "Only Get returns these details."},
+	{"Compose/Plan", "owner", "A plan does not show owners."},
+	{"Compose/Apply", "quick read", "They apply only to Plan."},
+	{"Operations/Import", "actors.reminders.call actors.reminders.stalled", "They describe a stored reminder in responses."},
+
+	// These need more than a script can set up. The named tests set them through the API.
+	{"Tasks/ExpectSocket", "edition", "It applies to a processor without code, which only a token can select."},
+	{"Access/CreateScopedToken", "actor_id call class lifetime methods subject watch", "They need authentication. See scoped_test.go in package api."},
+	{"Access/LoginOIDC", "code verifier", "They need a provider. See TestOIDCLoginRejectsInvalidTokensAndCodes."},
+	{"Objects/Update", "old_password", "It needs authentication. See TestChangingOwnPasswordNeedsTheOldOne."},
+	{"Operations/GetBlobUsage", "check", "It needs a lost blob. See TestBlobsInAStoreThatRefusesReadsAreUnavailable."},
+	{"Operations/Import", "uploads", "It needs an uploaded blob. See TestExportAndImportGiveEqualActors."},
+}
+
+const policyFields = "policy.after_retries policy.deadline policy.no_retry policy.retries policy.retrydelay policy.timelimit"
+
+// listsWithoutPages lists the methods that can truncate a list, but cannot return the rest.
+var listsWithoutPages = map[string]string{
+	"Journals/Upgrade":    "Its response has no turns.",
+	"Metrics/GetHealth":   "It returns the least healthy sockets, and counts the others.",
+	"Objects/Topology":    "It selects the sockets for one graph, and counts the others.",
+	"Tables/Select":       "A statement selects its own page with LIMIT and OFFSET.",
+	"Tasks/Resolve":       "If too many calls match, the caller sends a longer ID.",
+	"Tasks/SummarizeDead": "It only reports that it has stopped counting.",
+}

@@ -1,0 +1,53 @@
+package model
+
+import (
+	"bytes"
+	"maps"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// ObjectCache lets a repeated read decode only the objects that have changed. It compares the stored
+// bytes, so it is never stale. The zero value is ready, and it is not safe for concurrent use.
+type ObjectCache struct {
+	objects map[string]*cachedObject
+	reads   uint64
+}
+
+type cachedObject struct {
+	stored   []byte
+	object   *messages.Object
+	lastRead uint64
+}
+
+type sharingView struct {
+	cachingView
+	shared *ObjectCache
+}
+
+// Read calls read with a view whose objects are shared, and must not be modified. Afterwards, the cache
+// contains only the objects that read has used.
+func (c *ObjectCache) Read(view kv.View, read func(kv.View)) {
+	if c.objects == nil {
+		c.objects = map[string]*cachedObject{}
+	}
+	c.reads++
+	read(&sharingView{cachingView{View: view}, c})
+	maps.DeleteFunc(c.objects, func(_ string, o *cachedObject) bool { return o.lastRead != c.reads })
+}
+
+// decodeIn is decode with the view's ObjectCache, if it has one.
+func decodeIn(view kv.View, key, value []byte) *messages.Object {
+	v, ok := view.(*sharingView)
+	if !ok {
+		return decode(key, value)
+	}
+	o := v.shared.objects[string(key)]
+	if o == nil || !bytes.Equal(o.stored, value) {
+		o = &cachedObject{stored: bytes.Clone(value), object: decode(key, value)}
+		v.shared.objects[string(key)] = o
+	}
+	o.lastRead = v.shared.reads
+	return o.object
+}

@@ -1,0 +1,121 @@
+package partitiontest
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/conditions"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// aging lists the timers that delete data by its age, which a downtime must not increase.
+var aging = []timer.Kind{timer.Sweep, timer.Forget, timer.Clear, timer.ActorExpiry, timer.DropUpload, timer.CompactMetrics}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// withDowntime inserts a downtime where no work waits for a timer, so the outcome must be the same.
+// Elsewhere timers fire early, and it only requires that no data is lost.
+func (s *Scenario) withDowntime(random *rand.Rand) {
+	steps := s.steps()
+	if len(steps) == 0 {
+		return
+	}
+	keepsData(s.fork(s.State, s.Now))
+	first := len(steps)/2 + random.IntN(len(steps)-len(steps)/2)
+	keepsData(s.fork(steps[first].After, steps[first].Now))
+	if slices.ContainsFunc(steps, usesCalendar) {
+		return
+	}
+	for !idle(steps[first]) { // the first step is idle
+		first--
+	}
+	since := steps[first].Now
+	r := s.fork(steps[first].Before, since)
+	r.Suspend()
+	fireTimers(r)
+	tolerance := conditions.Tolerance(func(f conditions.Field, want, got any) bool {
+		if f.Is("note", "waiting", "message", "reason") { // these can contain dates
+			return digits.ReplaceAllString(want.(string), "") == digits.ReplaceAllString(got.(string), "")
+		}
+		if f.Is("BlobPlacement.ticket") {
+			return r.SameTime(f, int64(want.(uint64)), int64(got.(uint64)))
+		}
+		return f.Is("Call.started", "Event.time") && want.(int64) <= got.(int64) || // a start is computed from the end and the duration
+			r.SameTime(f, want, got) || isEditTag(want) && isEditTag(got)
+	})
+	for _, step := range steps[first:] {
+		r.MoveTo(step)
+		commands := s.commandsFor(r, step)
+		for _, m := range commands {
+			conditions.Rewrite(m, func(f conditions.Field, value any) any {
+				if f.Is("BlobPlacement.ticket") {
+					return uint64(r.Delayed(int64(value.(uint64))))
+				}
+				if at, ok := value.(int64); ok && at >= since && at < 2*since {
+					return r.Delayed(at)
+				}
+				return value
+			})
+		}
+		results := r.Apply(commands...)
+		if at, _ := partition.NextTimer(step.After); at > step.Now { // compacting metrics can need more ticks
+			results[0].Effects = append(results[0].Effects, fireTimers(r)...)
+		}
+		tolerance.Results(step, results)
+	}
+	s.sameCalls(r, tolerance)
+}
+
+// usesCalendar reports whether a step's outcome depends on the date, as the ID of a schedule's call does.
+func usesCalendar(s conditions.Step) (found bool) {
+	for _, m := range s.Commands() {
+		conditions.Rewrite(m, func(f conditions.Field, value any) any {
+			if id, ok := value.([]byte); ok && f.Is("id", "first") {
+				_, timed := messages.CallIDFrom(id).Milliseconds()
+				found = found || timed
+			}
+			found = found || f.Is("FireSchedule.socket", "ChangeSchedule.socket", "ClockGap.since", "ClockGap.ahead")
+			return value
+		})
+	}
+	return found
+}
+
+// idle reports whether only retention depends on the time that passes before a step.
+func idle(s conditions.Step) bool {
+	for w := range s.Before.Writes() {
+		if conditions.HasPrefix(w.Key, "L/", "K/k/", "U/", "g/q/", "B/n") { // rates, waits at gates, and the tickets of blobs
+			return false
+		}
+	}
+	if slices.ContainsFunc(records(s.Before), func(rec *call.Record) bool { return rec.Expires != 0 || rec.TurnOffered }) {
+		return false
+	}
+	return !slices.ContainsFunc(timer.All(s.Before), func(t timer.Timer) bool { return t.At <= s.Now || !slices.Contains(aging, t.Kind) })
+}
+
+// keepsData requires that a downtime deletes no call, result, remembered ID, dead letter, arrival,
+// actor state, map entry, upload or blob.
+func keepsData(r *conditions.Replica) {
+	if tooLarge(r.State) {
+		return
+	}
+	for range 10 { // retention pauses between its batches
+		r.Now += Second / 10
+		fireTimers(r)
+	}
+	before := r.State.Clone()
+	r.Suspend()
+	fireTimers(r)
+	conditions.NoError(partition.Check(r.State))
+	for w := range before.Writes() {
+		if conditions.HasPrefix(w.Key, "c/", "r/", "R/i/", "z/", "g/a/", "A/s/", "A/e/", "B/u/", "B/b/") {
+			_, kept := r.State.Get(w.Key)
+			conditions.Require(kept, "a downtime deleted the key %q", w.Key)
+		}
+	}
+}

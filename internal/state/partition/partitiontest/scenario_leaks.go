@@ -1,0 +1,125 @@
+package partitiontest
+
+import (
+	"math/rand/v2"
+
+	"github.com/elasticcode/flow/internal/conditions"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/queue"
+	"github.com/elasticcode/flow/internal/state/partition/state/sink"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// permanent lists the prefixes of the keys that a partition keeps after everything has been deleted.
+var permanent = []string{
+	"n", "B/n", "N/p", "Mc/", "x/n/", "x/a/", "x/i/", // counters
+	"k/", "i/", "h/", "f/", "L/s", // the record of a deleted socket, which rejects late messages and ticks
+	"v/",   // a node's ended sessions cannot be revived
+	"B/l/", // the next backup deletes the expired leases
+	"R/g/", // gaps in the clock
+}
+
+// checkLeaks deletes everything at the end of the scenario, and at a random step.
+func (s *Scenario) checkLeaks(random *rand.Rand) {
+	s.requireNoLeaks(s.fork(s.State, s.Now), random)
+	if step, ok := s.lateStep(random); ok {
+		s.requireNoLeaks(s.fork(step.After, step.Now), random)
+	}
+}
+
+// lateStep returns a random step after the first third, which mostly sets up the scenario.
+func (s *Scenario) lateStep(random *rand.Rand) (step conditions.Step, ok bool) {
+	late := s.steps()[len(s.steps())/3:]
+	if len(late) == 0 {
+		return step, false
+	}
+	return late[random.IntN(len(late))], true
+}
+
+// requireNoLeaks deletes all objects, waits for retention, and requires that only permanent keys remain.
+func (s *Scenario) requireNoLeaks(r *conditions.Replica, random *rand.Rand) {
+	if tooLarge(r.State) {
+		return
+	}
+	r.Do(&messages.SetFeatureLevel{Level: messages.FeatureLevel})
+	stages := []func(*conditions.Replica){endSessions, deleteObjects, cancelWorkflows}
+	for _, i := range random.Perm(len(stages)) {
+		stages[i](r)
+	}
+	conditions.NoError(partition.Check(r.State))
+	const year = 365 * 24 * 3600 * Second
+	for range 200 {
+		fireTimers(r)
+		s.losePeers(r)
+		if _, ok := partition.NextTimer(r.State); !ok {
+			break
+		}
+		r.Now += 3 * year
+	}
+	conditions.NoError(partition.Check(r.State))
+	var leaked [][]byte
+	for w := range r.State.Writes() {
+		if !conditions.HasPrefix(w.Key, permanent...) {
+			leaked = append(leaked, w.Key)
+		}
+	}
+	conditions.Require(len(leaked) == 0, "keys remain after deletion and retention: %q, with the calls %v", leaked, records(r.State))
+}
+
+func endSessions(r *conditions.Replica) {
+	for _, session := range partition.Sessions(r.State) {
+		r.Do(&messages.EndSession{Session: session})
+	}
+}
+
+// cancelWorkflows cancels the calls that belong to no processor.
+func cancelWorkflows(r *conditions.Replica) {
+	for _, rec := range records(r.State) {
+		if rec.Socket == messages.WorkflowSocket && rec.Finished == 0 {
+			r.Apply(&messages.Cancel{Call: rec.Id, Force: true})
+		}
+	}
+}
+
+// deleteObjects sends what the model sends when all its objects are deleted by force.
+func deleteObjects(r *conditions.Replica) {
+	for _, k := range socket.All(r.State) {
+		for _, p := range sink.Of(r.State, k.Number) {
+			r.Do(&messages.RemoveSink{Sink: p.Sink})
+		}
+		for _, target := range k.Blocked {
+			if _, local := socket.Load(r.State, target, nil); !local {
+				r.Do(&messages.Throttle{Target: target, Sources: []string{k.ID}})
+			}
+		}
+		if inModel(k) {
+			r.Do(&messages.RemoveSocket{Socket: k.ID, Force: true})
+		}
+	}
+	for _, p := range processor.All(r.State) {
+		r.Do(&messages.RemoveProcessor{Processor: p.ID})
+	}
+	for _, id := range queue.IDs(r.State) {
+		r.Do(&messages.RemoveQueue{Queue: id})
+	}
+	sources := []byte("G/")
+	for key := range r.State.Clone().Scan(sources, kv.PrefixEnd(sources)) {
+		r.Do(&messages.RemoveSource{Source: string(key[len(sources):])})
+	}
+}
+
+// losePeers acknowledges the messages to other partitions, and ends the waits for their responses.
+func (s *Scenario) losePeers(r *conditions.Replica) {
+	for to := range outbox.Numbers(r.State.Clone()) {
+		r.Do(&messages.Delivered{To: uint32(to), Seq: outbox.Last(r.State, to)})
+		tx := kv.NewOverlay(r.State)
+		_, err := (&partition.Machine{Group: s.Group}).WriteOff(tx, 1, r.Now, partition.Loss{Partition: to})
+		conditions.NoError(err)
+		r.State.Commit(tx)
+		r.Machine = s.warmMachine()
+	}
+}

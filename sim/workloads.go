@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"embed"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+//go:embed workloads/*.yaml
+var workloadFlows embed.FS
+
+const (
+	focusedOneIn = 5 // seeds of a swarm
+	focusedNodes = 3
+	// focusedFrom is when the faults of a focused run begin. By then, each group has its voters.
+	focusedFrom = 2 * time.Second
+)
+
+// A workload is the load and the faults of a focused run. Random mixtures hide some bugs, because the
+// next call or crash repairs their effect.
+type workload struct {
+	name    string // of its flow in the folder workloads
+	callers int
+	length  time.Duration // of the load
+	script  func(*rand.Rand) []Event
+}
+
+func workloads() []workload {
+	return []workload{
+		{"deployments", 2, 8 * time.Second, oneFailover},
+		{"gates", 1, 6 * time.Second, oneFailover},
+		{"queues", 2, 6 * time.Second, oneFailover},
+		{"leases", 1, 8 * time.Second, killAfterCommit},
+		{"timers", 1, 12 * time.Second, transfers},
+		{"model", 1, 7 * time.Second, laggingReplicas},
+		{"reads", 1, 10 * time.Second, slowCommits},
+	}
+}
+
+// FocusedSeed returns the nth seed, from 0, for which a swarm runs the named workload.
+func FocusedSeed(name string, n uint64) (uint64, error) {
+	all := workloads()
+	i := slices.IndexFunc(all, func(w workload) bool { return w.name == name })
+	if i < 0 {
+		return 0, fmt.Errorf("unknown workload %q", name)
+	}
+	return (n*uint64(len(all))+uint64(i)+1)*focusedOneIn - 1, nil
+}
+
+// focused returns the focused run of a seed. It returns false if the seed has none, or if the run
+// contradicts the swarm's options.
+func (o Options) focused(seed uint64) (Options, bool) {
+	otherCluster := o.Nodes != 0 && o.Nodes != focusedNodes || o.Workers+o.External > 0 || o.Embedded
+	if seed%focusedOneIn != focusedOneIn-1 || otherCluster || o.hasOwnLoad() || o.Blobs || o.Script != nil {
+		return o, false
+	}
+	all, rng := workloads(), stream(seed, "workload")
+	w := all[seed/focusedOneIn%uint64(len(all))]
+	text, err := workloadFlows.ReadFile("workloads/" + w.name + ".yaml")
+	if err != nil {
+		panic(err) // a test reads the embedded files
+	}
+	o.Seed, o.Nodes, o.Callers, o.For = seed, focusedNodes, w.callers, min(o.For, Settle+w.length)
+	o.Flow, o.Script, o.Buggify = builtinFlow(text), w.script(rng), nil
+	if o.Flow.Stateful > 0 && seed%2 == 1 {
+		o.Flow = widened(o.Flow, 2+rng.IntN(swarmConcurrency))
+	}
+	allowed := !slices.ContainsFunc(o.Script, func(e Event) bool { return !slices.Contains(o.Faults, e.Kind) })
+	o.Faults = nil
+	return o, allowed
+}
+
+// oneFailover interrupts one server briefly.
+func oneFailover(rng *rand.Rand) []Event {
+	names := []string{faultKill, faultPartition, faultPause, operationTransfer}
+	e := Event{At: focusedFrom + some(rng, time.Second), Kind: names[rng.IntN(len(names))], Node: rng.IntN(focusedNodes)}
+	find(e.Kind).draw(rng, focusedNodes, &e)
+	e.For = min(e.For, 2*time.Second)
+	return []Event{e}
+}
+
+// killAfterCommit has only one crash, because another could end the sessions whose leases were lost.
+func killAfterCommit(rng *rand.Rand) []Event {
+	return []Event{{At: focusedFrom + some(rng, time.Second), Kind: faultCommitKill, For: some(rng, faultDown)}}
+}
+
+// transfers replaces every leader without ending a session, which would add an entry to the log.
+func transfers(rng *rand.Rand) (script []Event) {
+	for i := range 3 * focusedNodes {
+		script = append(script, Event{At: focusedFrom + time.Duration(i)*time.Second + some(rng, time.Second/2), Kind: operationTransfer, Node: i % focusedNodes})
+	}
+	return script
+}
+
+// lagFor is how long laggingReplicas delays each server.
+const lagFor = 1200 * time.Millisecond
+
+// laggingReplicas slows the disk of each server in turn. Unlike an isolated server, it still has a
+// leader and clients while it is behind.
+func laggingReplicas(rng *rand.Rand) (script []Event) {
+	for i, node := range rng.Perm(focusedNodes) {
+		script = append(script, Event{At: focusedFrom + time.Duration(i)*lagFor, Kind: faultSlowSync, Node: node, For: lagFor, Share: 0.3 + 0.4*rng.Float64()})
+	}
+	return script
+}
+
+// slowCommits is like laggingReplicas, and then slows all disks. A read can then complete between a
+// write and its commit.
+func slowCommits(rng *rand.Rand) []Event {
+	script := laggingReplicas(rng)
+	for node := range focusedNodes {
+		script = append(script, Event{At: focusedFrom + focusedNodes*lagFor + time.Millisecond, Kind: faultSlowSync, Node: node, For: faultDiskFor, Share: 0.1 + 0.1*rng.Float64()})
+	}
+	return script
+}

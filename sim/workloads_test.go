@@ -1,0 +1,49 @@
+package sim
+
+import (
+	"reflect"
+	"testing"
+	"time"
+)
+
+// focusedRun returns the nth run of a workload in a swarm with the default options.
+func focusedRun(t *testing.T, name string, n uint64) Options {
+	t.Helper()
+	seed, err := FocusedSeed(name, n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Swarm{Base: Options{For: time.Minute, Faults: Kinds(), Buggify: Points(), Snapshot: DefaultSnapshot}}.Options(seed)
+}
+
+func TestSwarmRunsEachWorkload(t *testing.T) {
+	for _, w := range workloads() {
+		want, err := ReadFlow("workloads/" + w.name + ".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for n := range uint64(10) {
+			o := focusedRun(t, w.name, n)
+			if !reflect.DeepEqual(o.Flow.Sockets, want.Sockets) || o.For != Settle+w.length || len(o.Script) == 0 {
+				t.Errorf("seed %d does not run %s: %+v", o.Seed, w.name, o)
+			}
+			if err := CheckScript(o.Nodes, o.Faults, o.Script); err != nil {
+				t.Errorf("seed %d: %v", o.Seed, err)
+			}
+		}
+	}
+}
+
+func TestFocusedRunsRespectTheUsersOptions(t *testing.T) {
+	for _, base := range []Options{{Nodes: 5}, {Workers: 1}, {External: 1}, {Embedded: true}, {Blobs: true},
+		{Callers: 3}, {Calls: 10}, {Flow: StatefulFlow()}, {Script: []Event{}}, {Faults: []string{faultSkew}}} {
+		if base.For = time.Minute; base.Faults == nil {
+			base.Faults = Kinds()
+		}
+		for seed := range uint64(focusedOneIn * len(workloads())) {
+			if _, ok := base.focused(seed); ok {
+				t.Errorf("seed %d ignores the options %+v", seed, base)
+			}
+		}
+	}
+}

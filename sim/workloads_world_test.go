@@ -1,0 +1,34 @@
+//go:build e2e
+
+package sim
+
+import (
+	"testing"
+	"time"
+)
+
+// sim/mutations counts any violation as a find, so these runs must have none without a planted bug.
+func TestFocusedRunsHaveNoViolations(t *testing.T) {
+	t.Parallel()
+	evidence := map[string][]string{ // the notes without which a run has checked nothing
+		"deployments": {"served", "code"}, "gates": {"caused"}, "queues": {"published"}, "leases": {"accepted"},
+		"timers": {"transferred"}, "model": {"did"}, "reads": {"viewed"},
+	}
+	for _, w := range workloads() {
+		t.Run(w.name, func(t *testing.T) {
+			t.Parallel()
+			o := focusedRun(t, w.name, 0)
+			if testing.Short() {
+				if o.For = Settle + 5*time.Second; o.Flow.Deployments {
+					o.Flow.Stateful, o.Flow.Readers = 0, 0 // they take most of the time
+				}
+			}
+			r := simulate(t, guest(t), o)
+			for _, word := range evidence[w.name] {
+				if r.History.Count(word) == 0 {
+					t.Errorf("the history has no note %q", word)
+				}
+			}
+		})
+	}
+}
