@@ -63,7 +63,9 @@ def until(holds):
 
 
 def recorded(name):
-    until((running.events / name).exists)
+    """Waits for an event. Its file exists before it is written, and a task can be killed in between."""
+    file = running.events / name
+    until(lambda: file.exists() and file.read_text())
 
 
 def ask(method, **request):
