@@ -24,9 +24,14 @@ import (
 	"github.com/elasticcode/flow/sdk/go/flownode"
 )
 
-const Double = flow.Socket[int, int]("shop.double")
+const Add = flow.Method[int, int]("shop.Counter.add")
 
-var handler = flow.HandleTask(Double, func(_ context.Context, n int) (int, error) { return 2 * n, nil })
+type Counter struct{ Total int }
+
+var handler = flow.HandleMethod(Add, func(c *Counter, _ *flow.Tx, n int) (int, error) {
+	c.Total += n
+	return c.Total, nil
+})
 
 func main() {
 	ctx, stop := context.WithCancel(context.Background())
@@ -34,7 +39,10 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result, err := Double.Run(ctx, n.Client, 21)
+	if _, err := Add.Run(ctx, n.Client, "a", 40); err != nil {
+		log.Fatal(err)
+	}
+	result, err := Add.Run(ctx, n.Client, "a", 2)
 	stop()
 	fmt.Println("result:", result, err, n.Wait())
 }
@@ -48,8 +56,8 @@ import (
 	"github.com/elasticcode/flow/sdk/go/flowtest"
 )
 
-func TestDouble(t *testing.T) {
-	if n, err := Double.Run(t.Context(), flowtest.Start(t, handler).Client, 4); n != 8 {
+func TestAdd(t *testing.T) {
+	if n, err := Add.Run(t.Context(), flowtest.Start(t, handler).Client, "a", 4); n != 4 {
 		t.Fatal(n, err)
 	}
 }

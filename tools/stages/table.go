@@ -51,7 +51,7 @@ var stages = []stage{
 		each: goModules, script: goModuleTest},
 	{name: "go-sdk-race", suite: check, about: "the Go SDK with the race detector", after: []string{"binaries", "race-build"},
 		each: goModules, script: raceFlags + goModuleTest},
-	{name: "flownode", suite: check, about: "the node as a Go library, and its example", heavy: true, after: []string{"binaries"},
+	{name: "flownode", suite: check, about: "the node as a Go library, and its example", heavy: true, after: []string{"binaries"}, programs: []string{"node"},
 		script: `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
 	{name: "lint-go", suite: check, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"programs-env", "wasm"},
 		script: `bash tools/lint-go.sh`},
