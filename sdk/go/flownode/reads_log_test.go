@@ -57,7 +57,10 @@ func TestTenThousandReadsAddNoLogEntry(t *testing.T) {
 	const batchSize, batches, spare = 200, 50, 10
 	c := serverConfig(t)
 	n := start(t, c, append(handlers(), flow.HandleMethod(Total, total, flow.ReadOnly()))...)
-	concurrently(10, 10, func(i int) { must(Add.Run(t.Context(), n.Client, strconv.Itoa(i), i)) })
+	// In a busy process, concurrent calls would narrow the slot's window. Widening it adds many entries.
+	for i := range 10 {
+		must(Add.Run(t.Context(), n.Client, strconv.Itoa(i), i))
+	}
 	ends := []map[messages.GroupID]uint64{lastIndexes(n.Address())}
 	for range batches + spare {
 		concurrently(batchSize, 32, func(i int) { equal(t, must(Total.Read(t.Context(), n.Client, strconv.Itoa(i%10), none{})), i%10) })
