@@ -328,7 +328,8 @@ export async function stubborn(log) {
 
 /** @durable @param {string} log */
 export async function overdue(log) {
-  return step("hold", () => lock(log, !statSync(log).size), { timeLimit: "500ms", retries: 10, retryDelay: "1ms" });
+  // Each retry runs in a new process, which loads the durable runtime within this limit.
+  return step("hold", () => lock(log, !statSync(log).size), { timeLimit: "3s", retries: 10, retryDelay: "1ms" });
 }
 
 // Concurrency

@@ -383,7 +383,7 @@ async def stubborn(log: str) -> Any:
 @durable
 async def overdue(log: str) -> Any:
     """Runs a step that ignores its time limit once."""
-    return await step("hold", lambda: asyncio.to_thread(_lock, log, not os.path.getsize(log)), time_limit="500ms", retries=10, retry_delay="1ms")
+    return await step("hold", lambda: asyncio.to_thread(_lock, log, not os.path.getsize(log)), time_limit="3s", retries=10, retry_delay="1ms")
 
 
 # Concurrency
