@@ -279,8 +279,8 @@ class Tasks(unittest.TestCase):
         self.assertEqual(printed.split(), ["1", "SoftTimeLimitExceeded", "HardLimit"])
 
     def test_a_time_limit_of_flow_fails_the_task(self):
-        running.node.flowcli("update", "socket", "mail.shop.sleeps", "--timelimit", "1s")
-        self.fails_once_at_its_time_limit(lambda: shop.sleeps.apply_async(queue="mail"), "time limit of 1s")
+        running.node.flowcli("update", "socket", "mail.shop.sleeps", "--timelimit", "5s")  # it also limits the attempt that stores the failure
+        self.fails_once_at_its_time_limit(lambda: shop.sleeps.apply_async(queue="mail"), "time limit of 5s")
 
     def test_a_worker_above_its_memory_limit_is_replaced_after_its_task(self):
         ready = (running.events / "worker_ready").read_text()

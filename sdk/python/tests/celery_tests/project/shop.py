@@ -116,8 +116,8 @@ def flaky(self):
 
 @app.task(bind=True)
 def sleeps(self, catch=False):
-    record(f"began-{self.request.id}")
     try:
+        record(f"began-{self.request.id}")
         time.sleep(600)
     except SoftTimeLimitExceeded:
         if catch:
