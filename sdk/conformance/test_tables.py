@@ -98,7 +98,7 @@ class Tables(Deployment):
         before = self.flowcli("sql", states)
         source.write_text(re.sub(r".*(#|//) old\n|(#|//) new: ", "", source.read_text()))
         self.deploy(language)
-        self.until(lambda: not any(self.problems(language).values()) and "cents" in self.problems(language))
+        self.until(lambda: "cents" in (problems := self.problems(language)) and not any(problems.values()))
         self.assertEqual(self.find(language, "cents", 7000, 14001), ["1", "s1", "2", "s2"])
         if language != "go":  # which has neither constructors nor a second name for a field
             self.assertEqual((self.listed(language, "region=r7"), self.find(language, "postcode", "", "00038")), (["7"], ["1", "s1"]))

@@ -98,8 +98,10 @@ class InPlace(Development):
         self.assertEqual(dev.expect("(?m)^(reloaded|Error:)")[0], outcome, dev.output)
 
     def open_order(self, app: str) -> Result:
+        """Returns a call that waits for its event, so that none of its turns runs during the next reload."""
         call = Result(self.call(app + ".order", "--no-wait"))
-        self.until(lambda: app + ".fee" in self.flowcli("workflow", "show", call.id))
+        with contextlib.closing(_client.Network(self.node.address, anonymous=True)) as network:
+            self.until(lambda: any(each.get("event") == "go" for each in network.ask("Tasks/GetCall", {"id": call.id}).get("awaits", ())))
         return call
 
     def finish(self, call: Result) -> int:
@@ -110,7 +112,8 @@ class InPlace(Development):
         """Kills workers until a new one responds, and returns the file that it has loaded."""
         old = {int(entry) for entry in os.listdir("/proc") if entry.isdigit()}
         while (found := Socket(app + ".where").enqueue().get(HUNG))[0] in old:
-            os.kill(found[0], signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):  # the node may have replaced it since it responded
+                os.kill(found[0], signal.SIGKILL)
         return found[1]
 
     def check_workspace(self, app: str, code: str, sibling: str) -> None:
