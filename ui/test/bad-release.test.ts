@@ -34,6 +34,7 @@ test("the orders of a bad release are previewed and repaired once", async () => 
   const [failed, open] = [await submit(0), await submit(1)];
   await until("the orders have their prices", async () => (await get(failed)).state === "failed" && !!(await get(open)).awaits?.length);
   await network.call("Workflows/Answer", { id: open, event: "approved" });
+  await until("the order has read its approval", async () => (await get(open)).awaits?.[0]?.event === "paid");
   const bad = (await get(open)).commit ?? "";
   network.commit({ shop: shop("100") });
   network.cli("spawn", "-g", network.repo, "-m", "shop");

@@ -41,6 +41,9 @@ const { network, visitor } = setUp(async (network) => {
 
 const reaches = (id: string, holds: (call: CallInfo) => unknown) => until(`${holds}`, async () => !!holds(await network.call("Tasks/GetCall", { id })));
 
+/** stalls counts a call's stalls. Its `attempts` also include assignments that were withdrawn before it started. */
+const stalls = ({ events = [] }: CallInfo) => events.filter(({ name }) => name === "stalled").length;
+
 /** send submits a call, and waits until a condition holds. */
 async function send(name: string, request: RunRequest, holds: (call: CallInfo) => unknown): Promise<string> {
   const { id = "" } = await network.call("Tasks/Submit", { socket: `bank.${name}`, data: "[7]", ...request });
@@ -59,7 +62,7 @@ test("a stalled step is retried and resolved from its run's page", async () => {
   await assertAccessible(page);
   const step = (await network.call("Tasks/ListCalls", { stalled: true })).calls?.[0]?.id ?? "";
   await page.getByRole("button", { name: "Retry", exact: true }).click();
-  await reaches(step, (call) => call.stalled && call.attempts === 2);
+  await reaches(step, (call) => call.stalled && stalls(call) === 2);
   await page.reload();
   await page.getByRole("button", { name: "Resolve…" }).click();
   await page.getByLabel("Outcome").selectOption("result");
@@ -86,7 +89,8 @@ test("one action retries failed, stalled and waiting calls, but only those that 
   }
   await page.getByRole("button", { name: "Retry 3" }).click();
   await page.getByText("3 of 3 retried.").waitFor();
-  for (const id of [stalled, waiting]) await reaches(id, (call) => call.attempts === 2);
+  await reaches(stalled, (call) => stalls(call) === 2);
+  await reaches(waiting, (call) => call.tries === 2);
   await visitor.done(page);
 });
 
