@@ -84,17 +84,17 @@ func (s *Service) CheckRemoval(ctx context.Context, op string, node *messages.Ob
 
 // Explain adds to the explanation of a leased call which stopped servers hold its blobs, if a blob
 // has no other holder. After an error, it adds nothing.
-func (s *Service) Explain(ctx context.Context, id messages.CallID, why *messages.Explanation) {
+func (s *Service) Explain(ctx context.Context, id messages.CallID, why *messages.Explanation) error {
 	if why.State != "running" && why.Cause != "leased" || s.cluster.Level() < messages.LevelBlobs {
-		return
+		return nil
 	}
 	known, err := s.servers(ctx)
 	if err != nil || known.countUp(slices.Collect(maps.Keys(known))) == len(known) {
-		return
+		return err
 	}
 	set, err := s.readSet(ctx, id, nil)
 	if err != nil {
-		return
+		return err
 	}
 	var hashes [][]byte
 	for hash := range set.sizes {
@@ -102,7 +102,10 @@ func (s *Service) Explain(ctx context.Context, id messages.CallID, why *messages
 	}
 	var down []string
 	for batch := range slices.Chunk(hashes, recordsPage) {
-		records, _ := s.records(ctx, id.Partition(), &messages.BlobsQuery{Hashes: batch})
+		records, err := s.records(ctx, id.Partition(), &messages.BlobsQuery{Hashes: batch})
+		if err != nil {
+			return err
+		}
 		for _, b := range records {
 			if holders := b.Sealed.GetHolders(); known.countUp(holders) == 0 {
 				down = append(down, known.names(holders)...)
@@ -112,4 +115,5 @@ func (s *Service) Explain(ctx context.Context, id messages.CallID, why *messages
 	if slices.Sort(down); len(down) > 0 {
 		why.Text += "; the call uses a blob that is stored only on servers that are down: " + strings.Join(slices.Compact(down), ", ")
 	}
+	return nil
 }

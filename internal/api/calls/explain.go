@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -61,13 +62,25 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 		return nil
 	})
 	if err == nil {
-		s.explainCPU(bounded, id, why)
-		s.explainStuck(bounded, id, why)
-		s.explainLimit(bounded, why)
-		s.Blobs.Explain(bounded, id, why)
-		s.explainLosses(bounded, id, index, why)
+		noteIncomplete(ctx, why,
+			s.explainCPU(bounded, id, why),
+			s.explainStuck(bounded, id, why),
+			s.explainLimit(bounded, why),
+			s.Blobs.Explain(bounded, id, why),
+			s.explainLosses(bounded, id, index, why))
 	}
 	return rpc.Respond(why, err)
+}
+
+// noteIncomplete adds the first failed read to an explanation, which is still useful during an outage.
+// A call without a record has no details to miss.
+func noteIncomplete(ctx context.Context, why *messages.Explanation, failures ...error) {
+	for _, err := range failures {
+		if err != nil && !errors.Is(err, messages.NotFound) && !errors.Is(err, messages.Gone) {
+			why.Text += "; this explanation may be incomplete: " + rpc.Annotate(ctx, err, "read", "details").Error()
+			return
+		}
+	}
 }
 
 // Refine says why there is no worker, or why ticks go wrong, as far as the model
@@ -120,14 +133,15 @@ func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explan
 }
 
 // explainLosses adds to the explanation of an unfinished call that it keeps losing its node.
-func (s *Service) explainLosses(ctx context.Context, id messages.CallID, index uint64, why *messages.Explanation) {
+func (s *Service) explainLosses(ctx context.Context, id messages.CallID, index uint64, why *messages.Explanation) error {
 	if why.Cause == CauseEnded {
-		return
+		return nil
 	}
 	info, err := s.Latest(ctx, &messages.CallQuery{Id: id.Bytes()}, &messages.Position{Group: uint32(id.Partition()), Index: index})
 	if err == nil && info.Lost >= calls.SuspiciousLosses {
 		why.Text += fmt.Sprintf("; the call has lost its node %d times, and may be the cause", info.Lost)
 	}
+	return err
 }
 
 // explainExpected reports whether a call waits for the code of its socket, and then explains that.

@@ -15,16 +15,19 @@ import (
 
 // explainCPU reports that a call is waiting for a CPU, or for a slot that is itself waiting. Only the
 // nodes know this. To its partition, the call is queued or already leased.
-func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messages.Explanation) {
+func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messages.Explanation) error {
 	switch why.Cause {
 	case "running", "leased", "turn", "no_worker", "starting", causeNoCPU:
 	default:
-		return
+		return nil
 	}
-	if s.explainStart(ctx, id, why) {
-		return
+	if starting, err := s.explainStart(ctx, id, why); starting || err != nil {
+		return err
 	}
-	processor, placed, others := s.placementOf(ctx, why)
+	processor, placed, others, err := s.placementOf(ctx, why)
+	if err != nil {
+		return err
+	}
 	lending, busy := 0, 0
 	for _, node := range placed {
 		now, err := s.network.Slots(ctx, node, 0)
@@ -32,16 +35,19 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 			continue
 		}
 		lending, busy = lending+countSlots(now, processor.Id, "lending"), busy+countSlots(now, processor.Id, "busy")
-		_ = s.reads.View(ctx, func(view kv.View, _ uint64) error {
+		err = s.reads.View(ctx, func(view kv.View, _ uint64) error {
 			seen := s.guard.Seen(ctx, view)
 			for _, slot := range now.Slots {
 				slot.Processor = nameFor(view, seen, slot.ProcessorId)
 			}
 			return nil
 		})
+		if err != nil {
+			return err
+		}
 		if summary, outlook := describeResourceWait(now, processor.Id); summary != "" && why.State == "queued" && busy == 0 {
 			why.Cause, why.Summary, why.Text = causeNoResource, summary, summary+"; "+outlook
-			return
+			return nil
 		}
 		if why.Cause == "starting" {
 			continue // only a resource can keep the first worker from starting
@@ -52,11 +58,11 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 				why.Summary = fmt.Sprintf("node %s has too little free memory for the processor's --memory setting", now.Node)
 				why.Text = why.Summary + "; the call will run when other workers' calls complete"
 			}
-			return
+			return nil
 		}
 	}
 	if busy > 0 || why.State != "queued" || why.Cause == "starting" || processor == nil {
-		return
+		return nil
 	}
 	for _, node := range others {
 		now, _ := s.network.Slots(ctx, node, 0) // skip nodes that do not respond
@@ -69,12 +75,13 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 	} else if lending > 0 {
 		s.explainQuotaDeadlock(ctx, why, processor, lending)
 	}
+	return nil
 }
 
 // placementOf returns a call's processor, the nodes it is placed on, and the other live nodes, where
 // it can also have slots.
-func (s *Service) placementOf(ctx context.Context, why *messages.Explanation) (processor *messages.Object, placed, others []messages.NodeID) {
-	_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // on error there is nothing to add
+func (s *Service) placementOf(ctx context.Context, why *messages.Explanation) (processor *messages.Object, placed, others []messages.NodeID, err error) {
+	err = s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
 		processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 		deployments, _ := model.List(view, messages.Kind_KIND_DEPLOYMENT, model.Filter{Processor: processor.GetName()}, "", messages.MaxPageRows)
@@ -91,7 +98,7 @@ func (s *Service) placementOf(ctx context.Context, why *messages.Explanation) (p
 		}
 		return nil
 	})
-	return processor, placed, others
+	return processor, placed, others, err
 }
 
 // countSlots counts a processor's slots in a given state on a node. A lending slot runs a call that is

@@ -15,16 +15,19 @@ const demandTimeout = 2 * time.Second
 
 // explainLimit reports that a queued call waits because of its processor's -w, its nodes'
 // concurrency or a quota. It adds the advice for calls that mostly wait.
-func (s *Service) explainLimit(ctx context.Context, why *messages.Explanation) {
+func (s *Service) explainLimit(ctx context.Context, why *messages.Explanation) error {
 	if why.Cause != "turn" && (why.Cause != causeNoCPU || why.State != "queued") {
-		return
+		return nil
 	}
 	var processor *messages.Object
-	_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // on error there is nothing to add
+	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		socket, _ := model.Get(view, messages.Kind_KIND_SOCKET, why.Socket)
 		processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 		return nil
 	})
+	if err != nil {
+		return err
+	}
 	d := s.demandOf(ctx, processor)
 	if why.Cause == "turn" {
 		describeLimit(why, processor, d)
@@ -32,6 +35,7 @@ func (s *Service) explainLimit(ctx context.Context, why *messages.Explanation) {
 	if d.GetAdvice() != "" {
 		why.Text += "; the running calls mostly wait, so " + d.Advice
 	}
+	return nil
 }
 
 func describeLimit(why *messages.Explanation, processor *messages.Object, d *messages.ProcessorDemand) {

@@ -11,20 +11,20 @@ import (
 
 // explainStart reports whether a leased call is waiting for a worker to load, and explains that. Only
 // its node knows this.
-func (s *Service) explainStart(ctx context.Context, id messages.CallID, why *messages.Explanation) bool {
+func (s *Service) explainStart(ctx context.Context, id messages.CallID, why *messages.Explanation) (bool, error) {
 	if why.Cause != "running" || why.Node == "" {
-		return false
+		return false, nil
 	}
 	var node *messages.Object
-	_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // on error there is nothing to add
+	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		node, _ = model.Get(view, messages.Kind_KIND_NODE, why.Node)
 		return nil
 	})
-	if node.GetStatus() != model.Up {
-		return false
+	if err != nil || node.GetStatus() != model.Up {
+		return false, err
 	}
 	now, _ := s.network.Slots(ctx, messages.NodeID(node.Id), 0)
-	return describeStart(now, id, why)
+	return describeStart(now, id, why), nil
 }
 
 func describeStart(now *messages.NodeSlots, id messages.CallID, why *messages.Explanation) bool {

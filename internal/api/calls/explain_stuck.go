@@ -11,17 +11,17 @@ import (
 )
 
 // explainStuck reports that a call's handler ignores its cancellation, on a node that cannot kill it.
-func (s *Service) explainStuck(ctx context.Context, id messages.CallID, why *messages.Explanation) {
+func (s *Service) explainStuck(ctx context.Context, id messages.CallID, why *messages.Explanation) error {
 	if why.Node == "" || why.Cause != "running" && why.State != "cancelled" {
-		return
+		return nil
 	}
 	var node *messages.Object
-	_ = s.reads.View(ctx, func(view kv.View, _ uint64) error { // on error there is nothing to add
+	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		node, _ = model.Get(view, messages.Kind_KIND_NODE, why.Node)
 		return nil
 	})
-	if node.GetStatus() != model.Up || !node.GetNode().GetExternal().GetInProcess() {
-		return
+	if err != nil || node.GetStatus() != model.Up || !node.GetNode().GetExternal().GetInProcess() {
+		return err
 	}
 	now, _ := s.network.Slots(ctx, messages.NodeID(node.Id), 0)
 	for _, slot := range now.GetSlots() {
@@ -38,4 +38,5 @@ func (s *Service) explainStuck(ctx context.Context, id messages.CallID, why *mes
 			}
 		}
 	}
+	return nil
 }

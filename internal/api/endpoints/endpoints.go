@@ -59,6 +59,10 @@ type function struct {
 // Serve handles a request for an endpoint. It returns false if no endpoint matches the path.
 func (s *Service) Serve(w http.ResponseWriter, r *http.Request) bool {
 	all, err := s.all(r.Context())
+	if err != nil && !isReserved(r.URL.Path) {
+		refuse(w, http.StatusServiceUnavailable, "unavailable", "cannot look up the endpoint: "+err.Error())
+		return true
+	}
 	if err != nil || len(all) == 0 {
 		return false
 	}

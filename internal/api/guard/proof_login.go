@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
@@ -13,6 +14,9 @@ import (
 
 // provenToken is the description of tokens issued for a proof of the network's secret.
 const provenToken = "flow-node token"
+
+// provenSuffix follows the caller's own description, so that the next login finds the token.
+const provenSuffix = " (" + provenToken + ")"
 
 // loginWithProof issues an admin token to a caller who can read the network's secret, and could therefore
 // act as a node. It revokes the previous token issued this way, which may have been lost.
@@ -30,13 +34,17 @@ func (s service) loginWithProof(ctx context.Context, m *messages.LoginRequest) (
 		return nil, messages.Errorf(messages.Conflict, "log in", "user "+m.User, "the user is disabled, or is not an admin").WithHint("set --user to an enabled admin, or to an unused name to create a new admin")
 	}
 	for _, o := range s.now().tokens {
-		if t := o.GetToken(); t.User == u.object.Id && t.Description == provenToken {
+		if t := o.GetToken(); t.User == u.object.Id && (t.Description == provenToken || strings.HasSuffix(t.Description, provenSuffix)) {
 			if err := s.propose(ctx, &messages.Delete{Kind: o.Kind, Name: o.Id}); err != nil && !errors.Is(err, messages.NotFound) {
 				return nil, err
 			}
 		}
 	}
-	return s.issue(ctx, u, nil, &messages.AddTokenRequest{Description: provenToken, Lifetime: max(m.Lifetime, 0)}, apiToken)
+	description := provenToken
+	if m.Description != "" {
+		description = m.Description + provenSuffix
+	}
+	return s.issue(ctx, u, nil, &messages.AddTokenRequest{Description: description, Lifetime: max(m.Lifetime, 0)}, apiToken)
 }
 
 // addAdmin returns the named user, creating it as an admin if it does not exist.

@@ -22,6 +22,20 @@ func TestAcceptedSteeringSucceedsWhenTheWorkflowCannotBeRead(t *testing.T) {
 	s.must(err)
 	_, err = s.steers.Resume(t.Context(), connect.NewRequest(&messages.SteerRequest{Id: id}))
 	s.must(err)
+
+	// An answer needs one read first, because a nested workflow may be waiting for it.
+	if err := s.answer(id, "signed", false); connect.CodeOf(err) != connect.CodeUnavailable {
+		t.Fatalf("answering an unreadable workflow returned %v", err)
+	}
+	s.Mu.Lock()
+	fail, before := s.OnQuery, len(s.Proposed)
+	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
+		if len(s.Proposed) == before {
+			return view, nil
+		}
+		return fail(q, view)
+	}
+	s.Mu.Unlock()
 	s.must(s.answer(id, "signed", false))
 
 	result, err := s.Tasks.Result(t.Context(), connect.NewRequest(&messages.ResultRequest{Id: id}))

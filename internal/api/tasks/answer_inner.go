@@ -31,8 +31,11 @@ func (w *Workflows) leaveToInner(ctx context.Context, m *messages.AnswerRequest)
 
 func (w *Workflows) onlyInnerWaits(ctx context.Context, m *messages.AnswerRequest) (bool, error) {
 	outer, err := w.Calls.GetCall(ctx, connect.NewRequest(&messages.GetCallRequest{Id: m.Id}))
+	if errors.Is(err, messages.Invalid) || errors.Is(err, messages.NotFound) || errors.Is(err, messages.Gone) {
+		return false, nil // the answer itself reports a wrong ID
+	}
 	if err != nil || outer.Msg.Kind.Durable() || slices.ContainsFunc(outer.Msg.Awaits, func(e *messages.Awaited) bool { return e.Event == m.Event }) {
-		return false, nil // the partition decides, even if it cannot serve reads
+		return false, err
 	}
 	all, err := w.Calls.InnerEvents(ctx, outer.Msg, nil)
 	return slices.ContainsFunc(all, func(e calls.InnerEvent) bool { return e.Is(m.Event, "") }), err
@@ -50,6 +53,9 @@ func (w *Workflows) answerInner(ctx context.Context, request *connect.Request[me
 	}
 	get := connect.NewRequest(&messages.GetCallRequest{Id: m.Id})
 	outer, err := w.Calls.GetCall(ctx, get)
+	if errors.Is(err, messages.Unavailable) { // a nested workflow may be waiting
+		return nil, err
+	}
 	if err != nil || invalid && outer.Msg.Workflow == "" {
 		return nil, refusal
 	}

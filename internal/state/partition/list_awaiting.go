@@ -37,6 +37,9 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 	}
 	places = narrowAwaiting(view, q, places)
 	page := &messages.CallPage{Total: int64(len(places))}
+	if o := newOmission(q); o != nil { // the total includes these calls, as in other lists
+		places = slices.DeleteFunc(places, func(place uint64) bool { return o.skips(call.At(view, call.Place{Seq: place})) })
+	}
 	if !q.Ascend {
 		if q.Until > 0 {
 			last := upTo(view, q.Until, call.Last)

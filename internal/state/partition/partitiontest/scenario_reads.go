@@ -166,7 +166,7 @@ func checkWaitingLists(view kv.View, now int64, all []*call.Record, random *rand
 		for range 5 {
 			q := randomFilter(all[random.IntN(len(all))], len(listed), random)
 			q.Stalled, q.Awaiting, q.Durable = kind.Stalled, kind.Awaiting, kind.Durable
-			q.Socket, q.NoSteps, q.Roots = "", false, false // these lists always include steps
+			q.Socket = ""
 			if slices.Contains(q.States, "RUNNING") || slices.Contains(q.States, "QUEUED") {
 				q.Unfinished = true // a suspended call is queued, but is shown as running
 			}
