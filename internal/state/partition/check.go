@@ -26,8 +26,12 @@ import (
 // is for tests and simulation: it costs as much as there are calls.
 func Check(view kv.View) (err error) {
 	defer func() {
-		if broken, ok := recover().(codec.Broken); ok {
-			err = broken
+		switch p := recover().(type) {
+		case nil:
+		case codec.Broken:
+			err = p
+		default: // for example, a record refers to one that is missing
+			err = fmt.Errorf("cannot check the partition's state: %v", p)
 		}
 	}()
 	c := &check{view: view, partition: apply.LoadPartition(view), calls: map[uint64]*call.Record{}, virtual: map[uint64]bool{}}
