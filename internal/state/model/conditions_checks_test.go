@@ -32,7 +32,13 @@ func (s scenario) checkInvariants(random *rand.Rand) {
 			return strings.Contains(other.Name, o.Name) && (o.Status == "" || other.Status == o.Status)
 		})
 	}
+	if n := len(s.steps()); n > 0 {
+		last := s.steps()[n-1].After
+		records := len(keysBelow(last, []byte(audits)))
+		conditions.Require(uint64At(last, []byte(auditCount)) == uint64(records), "the count of the %d audit records is wrong", records)
+	}
 	for _, step := range s.steps() {
+		checkExternalStep(step)
 		for w := range step.Writes.Writes() {
 			if !conditions.HasPrefix(w.Key, objects) || conditions.SameAt(w.Key, step.Before, step.After) {
 				continue

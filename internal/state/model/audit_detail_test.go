@@ -1,0 +1,58 @@
+package model
+
+import (
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestAuditDetailsHaveOnlySwitches(t *testing.T) {
+	w := withAppAt(t, testLevel)
+	w.play("set prune:true lock:'private' retries:2 env:'A=private'")
+	w.equal("the record", w.lastAudit().Detail, "lock=true, prune=true")
+	o := fromText(new(messages.Object), "requested_status:'paused' processor{}")
+	for fields, want := range map[string]string{
+		"requested_status enabled enabled": "enabled=false, requested_status=paused",
+		"processor.lock":                   "lock=false",
+		"unknown enabled.x processor.overrides.function processor.resources.key": "",
+	} {
+		w.equal(fields, detailOf(&messages.Update{Object: o, Fields: strings.Fields(fields)}), want)
+		w.equal(fields, detailOf(&messages.Update{Fields: strings.Fields(fields)}), "")
+	}
+}
+
+func TestOnlyRecentRequestsOfOneImportShareARecord(t *testing.T) {
+	base := withAppAt(t, testLevel)
+	base.do(processor("p", 1, "f"))
+	request := func(differences string) *messages.RecordEdit {
+		m := fromText(new(messages.RecordEdit), "kind:KIND_PROCESSOR name:'shop' verb:'import' field:'Cart' imported{created:1 replaced:2} by{user:'ann' token:'t'}")
+		proto.Merge(m, fromText(new(messages.RecordEdit), differences))
+		return m
+	}
+	base.do(request(""))
+	uncounted := request("")
+	uncounted.Imported = nil
+	for _, c := range []struct {
+		differences string
+		between     int
+		age         int64
+		shared      bool
+	}{
+		{shared: true}, {differences: "verb:'export'"}, {differences: "name:'p'"}, {differences: "field:'Other'"},
+		{differences: "by{user:'joe'}"}, {differences: "by{token:'u'}"},
+		{between: maxImportLookback - 1, shared: true}, {between: maxImportLookback}, {age: maxImportAge, shared: true}, {age: maxImportAge + 1},
+	} {
+		w := base.fork()
+		for range c.between {
+			w.do(uncounted)
+		}
+		w.nextAt(w.now + c.age)
+		w.do(request(c.differences))
+		w.equal(c, w.lastAudit().Index != w.index, c.shared)
+		want := map[bool]string{false: "1 created, 2 replaced", true: "2 created, 4 replaced"}[c.shared]
+		w.equal(c, decodeAt(w.state, auditKey(base.index, 0), new(messages.Audited)).Fields[1], want)
+	}
+}
