@@ -69,6 +69,9 @@ PIPELINE Tasks/Run {"workflow": "{\"pipeline\": [\"sample.emit_one\", \"shop.rej
 - Tasks/Run {"socket": "shop.Cart.add", "data": "[\"ada\", 1]"}
 - Tasks/Run {"socket": "shop.Cart.add", "data": "[\"bob\", 2]"}
 - Actors/Set {"class": "shop.Cart", "actorId": "eve", "state": BLOB}
+- Objects/Create {"object": {"kind": "KIND_PROCESSOR", "name": "unstarted", "processor": {"gitrepo": "file:///repo", "module": "pyfi.processors.sample"}}}
+- Objects/Create {"object": {"kind": "KIND_SOCKET", "name": "unstarted.hold", "socket": {"processor": "unstarted", "queue": "q", "function": "hold"}}}
+QUEUED Tasks/Submit {"socket": "unstarted.hold"}
 - Objects/SetSchedule {"socket": "shop.rows", "name": "daily", "cron": "@daily"}
 FOR_ACTOR Access/CreateScopedToken {"class": "shop.Cart", "actorId": "ada", "methods": ["add", "total"], "subject": "ada"}
 FOR_ITEMS Access/CreateScopedToken {"call": "STREAM"}

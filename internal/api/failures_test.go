@@ -14,19 +14,18 @@ import (
 // toleratesFailures lists the functions that may continue after a failed call, with the reason. A second
 // name limits an entry to that caller.
 var toleratesFailures = map[string]string{
-	"blobs.(*Service).eachRecord":                                "blobs stay listed without a quorum",
-	"calls.(*Service).GetCall tasks.(*Workflows).onlyInnerWaits": "an unreadable workflow can be answered",
-	"calls.(*Service).Latest tasks.(*Workflows).change":          "the command is committed, and must not be repeated",
-	"calls.(*Service).ended":                                     "the leader is asked next",
-	"calls.(*Service).listPositions":                             "calls stay readable without a quorum",
-	"endpoints.(*Service).all":                                   "a node without a model has no endpoints",
-	"guard.(*Guard).catchUp":                                     "an isolated node decides with its local model",
-	"guard.(*Guard).createScoped":                                "the caller retries",
-	"guard.(*Guard).mayRunCached":                                "the full check decides",
-	"letters.(*Service).beforeDrop":                              "an unreadable letter can be dropped, and is audited without its socket",
-	"objects.(*Service).gate":                                    "a socket stays readable without a quorum",
-	"objects.(*outboxAcks).wait":                                 "the response says that the change is pending",
-	"tasks.(*Workflows).readStanding":                            "the outline omits its counters",
+	"blobs.(*Service).eachRecord":                       "blobs stay listed without a quorum",
+	"calls.(*Service).Latest tasks.(*Workflows).change": "the command is committed, and must not be repeated",
+	"calls.(*Service).ended":                            "the leader is asked next",
+	"calls.(*Service).listPositions":                    "calls stay readable without a quorum",
+	"guard.(*Guard).May objects.onSchedule[...]":        "the caller can then change only their own schedules",
+	"guard.(*Guard).catchUp":                            "an isolated node decides with its local model",
+	"guard.(*Guard).createScoped":                       "the caller retries",
+	"guard.(*Guard).mayRunCached":                       "the full check decides",
+	"letters.(*Service).beforeDrop":                     "an unreadable letter can be dropped, and is audited without its socket",
+	"objects.(*Service).gate":                           "a socket stays readable without a quorum",
+	"objects.(*outboxAcks).wait":                        "the response says that the change is pending",
+	"tasks.(*Workflows).readStanding":                   "the outline omits its counters",
 }
 
 // checkReported checks that a response names the failure of a run.
@@ -36,6 +35,9 @@ func checkReported(r *failtest.Run, status int, body string) error {
 		return nil
 	}
 	callers := r.Callers()
+	if strings.Contains(body, `"no_leader"`) && slices.Contains(callers, "api_test.failingBackend.ReadIndex") {
+		return nil
+	}
 	stack := strings.ReplaceAll(strings.Join(callers, " "), ".func", " ")
 	for function := range toleratesFailures {
 		if strings.Contains(stack, function+" ") && status != http.StatusInternalServerError {

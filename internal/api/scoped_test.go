@@ -102,10 +102,34 @@ func (s *rooms) expect(status int, text, token, line, body string, header ...str
 	if w.Code != status || !strings.Contains(w.Body.String(), text) || w.Header().Get("Access-Control-Allow-Origin") != "*" {
 		s.T.Errorf("%.40s %.80s: got %d %s, want %d with %q", line, body, w.Code, w.Body, status, text)
 	}
+	checkScopedHeaders(s.T, line, w)
 	if status/100 == 4 && status != http.StatusConflict && s.proposals() != before {
 		s.T.Errorf("%.40s %.80s was refused, but reached a log", line, body)
 	}
 	return w
+}
+
+// checkScopedHeaders checks the headers on which browsers and the SDKs rely.
+func checkScopedHeaders(t *testing.T, line string, w *httptest.ResponseRecorder) {
+	t.Helper()
+	preflight := strings.HasPrefix(line, "OPTIONS")
+	events := strings.HasPrefix(line, "GET") && w.Code == http.StatusOK
+	for header, want := range map[string]bool{
+		"Access-Control-Allow-Methods: POST":          preflight,
+		"Access-Control-Allow-Headers: Authorization": preflight,
+		"Access-Control-Max-Age: 7200":                preflight,
+		"Access-Control-Expose-Headers: Flow-Call":    !preflight,
+		"Cache-Control: no-store":                     !preflight,
+		"X-Content-Type-Options: nosniff":             !preflight,
+		"X-Accel-Buffering: no":                       events,
+		"Content-Type: application/json":              !events && w.Code != http.StatusNoContent,
+		"WWW-Authenticate: Bearer":                    w.Code == http.StatusUnauthorized,
+		"Retry-After: 1":                              w.Code == http.StatusTooManyRequests,
+	} {
+		if name, value, _ := strings.Cut(header, ": "); strings.Contains(w.Header().Get(name), value) != want {
+			t.Errorf("%.40s: the response %d has %s: %q", line, w.Code, name, w.Header().Get(name))
+		}
+	}
 }
 
 // until polls for a condition. Unlike Eventually, it holds no lock, so the condition can send requests.
@@ -224,6 +248,15 @@ func TestScopedTokenCreationIsChecked(t *testing.T) {
 		{admin, with("ada", ""), 400, "needs a subject"},
 		{admin, with("ada", strings.Repeat("é", 60)+"x"), 400, "121 bytes (limit 120)"},
 		{admin, with("ada", `a\n`), 400, "control character"},
+		{admin, with("chat.Room", ""), 400, "class and ID"},
+		{admin, with("lobby", strings.Repeat("x", messages.MaxMailboxKey)), 200, ""},
+		{admin, with(`"say",`, strings.Repeat(`"say",`, 30)), 200, ""},
+		{admin, `{"call": "c", "class": "chat.Room"}`, 400, "cannot have an actor"},
+		{admin, `{"call": "c", "actorId": "lobby"}`, 400, "cannot have an actor"},
+		{admin, `{"call": "c", "methods": ["say"]}`, 400, "cannot have an actor"},
+		{admin, `{"call": "c", "watch": true}`, 400, "cannot have an actor"},
+		{tokenOf("none"), `{"call": "` + s.call + `"}`, 404, ""},
+		{tokenOf("none"), watchesLobby, 404, "chat.Room does not exist, or"},
 		{admin, with("lobby", ""), 400, "class and ID"},
 		{admin, with("lobby", strings.Repeat("x", messages.MaxMailboxKey+1)), 400, "too long"},
 		{admin, with(`"say",`, strings.Repeat(`"say",`, 31)), 400, "limit 32"},
@@ -250,6 +283,8 @@ func TestScopedTokenCreationIsChecked(t *testing.T) {
 	older := apitest.Serve(t, func(c *api.Config) { c.Access = api.Access{Closed: func() bool { return true }, Founder: "admin"} })
 	older.RaiseLevelTo(messages.LevelScopedTokens - 1)
 	(&guarded{Server: older}).answers("", "Access/CreateScopedToken", adaInLobby, 400, "upgrade required")
+	older.RaiseLevelTo(messages.LevelScopedTokens)
+	(&guarded{Server: older}).answers("", "Access/CreateScopedToken", adaInLobby, 404, "does not exist")
 }
 
 func TestScopedRequestsAreChecked(t *testing.T) {
@@ -261,6 +296,8 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 	}
 	s.expect(401, "Authorization header", "", "GET ?token="+token, "")
 	s.expect(401, "Authorization header", "", "POST /say?token="+token, "")
+	s.expect(401, "Authorization header", "", "POST /say?token="+watcher, "")
+	s.expect(400, "offset", watcher, "GET", "", "Last-Event-ID", "x")
 	s.expect(204, "", "", "OPTIONS /say", "")
 	for _, method := range []string{"clear", "missing", "Room.say", "say/x"} {
 		s.expect(403, "does not allow", token, "POST /"+method, "")
@@ -273,7 +310,7 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 	for body, text := range map[string]string{
 		`{"actor\u005fid": "kitchen"}`: "actor_id", "value=1": "must be JSON", "\"\xff\"": "must be JSON",
 		`{"$flow.blob": "x"}`: "$flow.", `[[{"a": {"\u0024flow.dir" : {}}}]]`: "$flow.", `[{"a": {"$FLOW.blob": 1}, "a": 1}]`: "$flow.",
-		`{"unknown": 1}`: "do not match", `[1, "two"]`: "do not match", `[1, 2, 3]`: "do not match", `{"value": 1, "value": 2}`: "do not match",
+		`{"unknown": 1}`: "do not match", "1e999": "do not match", `[1, "two"]`: "do not match", `[1, 2, 3]`: "do not match", `{"value": 1, "value": 2}`: "do not match",
 	} {
 		s.expect(400, text, token, "POST /say", body)
 	}
@@ -384,6 +421,12 @@ func TestScopedTokensExpireAndStayRevoked(t *testing.T) {
 	token = s.scoped(tokenOf("admin"), adaInLobby)
 	s.Must(messages.Meta, &messages.Delete{Kind: messages.Kind_KIND_SOCKET, Name: "chat.Room.say"})
 	s.expect(401, "", token, "POST /say", "") // so the page asks for a token with the new socket
+
+	// A method's socket can have any name.
+	s.answers(tokenOf("admin"), "Objects/Create", `{"object": {"kind": "KIND_SOCKET", "name": "alias", "socket": {"processor": "chat", "queue": "q", "function": "Room.say"}}}`, 200, "")
+	s.expect(200, "lobby/ada", s.scoped(tokenOf("admin"), adaInLobby), "POST /say", "")
+	s.Must(messages.Meta, &messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "chat", Force: true})
+	s.expect(401, "", token, "GET", "", "Last-Event-ID", "end")
 }
 
 // A slow client must not get a call accepted after its token has ended.
@@ -418,6 +461,7 @@ func TestScopedLimitsCountRefusalsAndAbandonedCalls(t *testing.T) {
 	}
 	s.expect(429, "limit 16", renewed(), "POST /say", "")
 	s.expect(429, "limit 16", renewed(), "GET", "")
+	s.expect(429, "limit 16", renewed(), "POST /say", "", "Last-Event-ID", "0")
 	s.expect(200, "retry: 1000", renewed(), "GET", "", "Last-Event-ID", "0")
 	s.expect(200, "", bob, "POST /say", "")
 	s.release()

@@ -44,6 +44,7 @@ type response struct {
 	failure  string
 	at       time.Time
 	took     time.Duration
+	commands []proto.Message // that the request has proposed
 }
 
 // send passes a request to the API's HTTP handler, and waits until the workers are idle.
@@ -64,9 +65,11 @@ func (n *network) send(name string, m proto.Message) *response {
 	request.Header.Set(rpc.UserHeader, "tester")
 	request.Header.Set(rpc.ParentHeader, n.parent)
 	r, recorder := &response{schema: method.Output(), at: time.Now()}, httptest.NewRecorder()
+	before := len(n.proposed())
 	n.API.ServeHTTP(recorder, request)
 	r.took = time.Since(r.at)
 	synctest.Wait()
+	r.commands = n.proposed()[before:]
 	switch {
 	case recorder.Code != http.StatusOK:
 		r.failure, _, _ = strings.Cut(fmt.Sprint(recorder.Code, " ", recorder.Body), `,"details"`)
@@ -112,6 +115,13 @@ func (n *network) get(r *response, path string) (texts []string) {
 		return []string{r.failure}
 	case "_took":
 		return []string{r.took.String()}
+	case "_commands": // their types
+		for _, m := range r.commands {
+			texts = append(texts, string(proto.MessageName(m).Name()))
+		}
+		return texts
+	case "_audit":
+		return n.auditSince(r.at)
 	case "_at":
 		return []string{fmt.Sprint(r.at.UnixMicro())}
 	}

@@ -12,9 +12,12 @@
 // A request is YAML. A string field takes any other value as JSON. A plus sign marks a field that the
 // case covers. The test repeats the case without that field, and the case must then fail.
 //
-// An expectation is PATH=TEXT, or PATH~TEXT for a substring. If the path leads through lists or a stream,
-// its values are joined with commas. The paths _error, _took and _at have the request's error, duration
-// and start time. A request must succeed unless its line expects an _error.
+// An expectation is PATH=TEXT, PATH~TEXT for a substring, or PATH!TEXT for its absence. PATH! requires
+// any value. If the path leads through lists or a stream, its values are joined with commas. The paths
+// _error, _took, _at, _commands and _audit have the request's error, duration, start time, proposals and
+// audit records. A request must succeed unless its line expects an _error.
+//
+// The prefixes "from level N:" and "up to N:" test both sides of a boundary. See network.sweep.
 //
 // A case with the method A|B runs once for each. METHOD:PATH nests the request in that field, and
 // methodGroups has names for common combinations. The steps that are not requests are in network.control.

@@ -23,13 +23,26 @@ func addFakes(c *api.Config) {
 	}
 }
 
-// fakeReader has no capacity for the actor "busy".
+// fakeReader takes the outcome of a read from the actor's ID.
 type fakeReader struct{}
 
 func (fakeReader) Trace(*messages.Call) {}
 
-func (fakeReader) Read(_ context.Context, c *messages.Call) (messages.ReadFallback, error) {
-	if c.MailboxKey == "busy" {
+func (fakeReader) Read(ctx context.Context, c *messages.Call) (messages.ReadFallback, error) {
+	switch c.MailboxKey {
+	case "failing":
+		c.Error = &messages.Failure{Type: "KeyError"}
+		return 0, nil
+	case "paused":
+		time.Sleep(200 * time.Millisecond)
+		return messages.ReadFallback_FALLBACK_PAUSED, nil
+	case "slow":
+		<-ctx.Done()
+		return 0, ctx.Err()
+	case "leaderless":
+		<-ctx.Done()
+		return 0, messages.Errorf(messages.Unavailable, "read", "", "no leader")
+	case "busy":
 		return 0, messages.Errorf(messages.Exhausted, "read", "", "too many reads")
 	}
 	c.Result = fmt.Appendf(nil, "%s protected:%d", c.Arguments.Values(), c.RunTags.GetProtected())

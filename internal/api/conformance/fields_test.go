@@ -66,10 +66,12 @@ func TestEveryFieldActs(t *testing.T) {
 						n.T.Errorf("%s\nthe case also passes without %s", s.line, path)
 					}
 					restore()
+					n.refusesInvalid(s, path)
 				}
 				// The complete request is last, which shows that restoring the state fails no case.
-				_, err := n.run(s, "")
-				n.check(err)
+				if _, err := n.run(s, ""); err != nil {
+					n.T.Error(err)
+				}
 			}
 		})
 	}

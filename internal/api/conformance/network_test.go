@@ -25,6 +25,8 @@ type network struct {
 	constants map[string]string
 	socketIDs map[string]string
 	parent    string
+	config    *api.Config
+	node      fakeNode
 }
 
 // onNetwork runs a subtest with a new network and a fake clock.
@@ -36,7 +38,8 @@ func onNetwork(t *testing.T, name string, test func(*network)) {
 
 func newNetwork(t *testing.T) *network {
 	t.Setenv("CONDITIONS", "none") // Replaying hundreds of similar networks would add only time.
-	n := &network{Server: apitest.Serve(t, addFakes), responses: map[string]*response{}, socketIDs: map[string]string{}}
+	n := &network{responses: map[string]*response{}, socketIDs: map[string]string{}}
+	n.Server = apitest.Serve(t, addFakes, func(c *api.Config) { n.config = c })
 	n.Stop() // The fake clock cannot advance while a goroutine waits for connections.
 	n.check(<-n.Stopped)
 	n.RaiseLevel()
@@ -113,7 +116,7 @@ func (n *network) control(line string) {
 	case "history": // makes the node report rates and commits
 		n.API = api.New(api.Config{}, n.Server, n.Server, fakeHistory{n.Server}, fakeHistory{n.Server})
 	default:
-		n.T.Fatalf("invalid step: %s", line)
+		n.controlNode(words[0], strings.TrimSpace(line[len(words[0]):]))
 	}
 	synctest.Wait()
 }

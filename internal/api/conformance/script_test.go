@@ -16,7 +16,7 @@ import (
 
 var (
 	requestLine = regexp.MustCompile(`^(?:(\w+) = )?(\w+/\w+)(?::(\S+))? (\{.*?\})(?: => (.*))?$`)
-	expectation = regexp.MustCompile(`^([\w.]+)([=~])(.*)$`)
+	expectation = regexp.MustCompile(`^([\w.]+)([=~!])(.*)$`)
 	variable    = regexp.MustCompile(`\$\w+(\.\w+)*`)
 )
 
@@ -75,6 +75,9 @@ func (n *network) do(format string, args ...any) *response {
 // run runs a step without the field at the path omit. It returns an error for an unmet expectation. A
 // mistake in the script stops the test instead, so that it cannot count as the effect of a field.
 func (n *network) run(s step, omit string) (*response, error) {
+	if words := sweepLine.FindStringSubmatch(s.line); words != nil {
+		return nil, n.sweep(words[1], words[2], words[3])
+	}
 	if s.method == "" {
 		n.control(n.expand(s.line))
 		return nil, nil
@@ -96,11 +99,19 @@ func (n *network) run(s step, omit string) (*response, error) {
 		if parts == nil {
 			n.T.Fatalf("%s: invalid expectation %q", s.line, text)
 		}
-		if got, want := n.text(r, parts[1]), n.expand(parts[3]); got != want && (parts[2] == "=" || want == "" || !strings.Contains(got, want)) {
+		if got, want := n.text(r, parts[1]), n.expand(parts[3]); !meets(got, parts[2], want) {
 			return r, fmt.Errorf("%s\n%s is %.500q, want %q\nresponse: %.1500s", s.line, parts[1], got, want, fmt.Sprint(r.messages))
 		}
 	}
 	return r, nil
+}
+
+// meets reports whether a text equals (=), contains (~) or lacks (!) another.
+func meets(got, operator, want string) bool {
+	if operator == "=" || want == "" {
+		return (got == want) != (operator == "!")
+	}
+	return strings.Contains(got, want) != (operator == "!")
 }
 
 // message converts a request from a script to the form that protojson reads.

@@ -38,3 +38,31 @@ func TestImportPausesAfterEachSmallCommand(t *testing.T) {
 		}
 	})
 }
+
+func TestCommandsHaveAsManyActorsAsFit(t *testing.T) {
+	entries := func(n int) []*messages.MapWrites {
+		return []*messages.MapWrites{{Entries: slices.Repeat([]*messages.MapEntry{{}}, n)}}
+	}
+	for i, c := range []struct {
+		actor    *messages.ActorData
+		together bool
+		want     int
+	}{
+		{&messages.ActorData{Maps: entries(7)}, false, 4},
+		{&messages.ActorData{Maps: entries(100)}, false, 1},
+		{&messages.ActorData{Maps: entries(100)}, true, 10},
+		{&messages.ActorData{Reminders: []*messages.DueReminder{{}}}, false, 3},
+		{&messages.ActorData{State: make([]byte, commandBytes/4-3)}, false, 4}, // the field's header has 3 bytes
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster, actors := &slowCluster{began: time.Now()}, slices.Repeat([]*messages.ActorData{c.actor}, 10)
+			class := &selection.Class{Processor: &messages.Object{Spec: &messages.Object_Processor{Processor: new(messages.Processor)}}}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // the client leaves during the first command
+			defer cancel()
+			err := New(cluster, nil, nil, nil).write(ctx, class, &messages.ImportRequest{Together: c.together}, actors, make([]*messages.ImportResult, len(actors)))
+			if (err == nil) != c.together || !slices.Equal(cluster.commands, []string{fmt.Sprint("0s ", c.want)}) {
+				t.Errorf("case %d: got %q and %v, want one command with %d actors", i, cluster.commands, err, c.want)
+			}
+		})
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/elasticcode/flow/internal/api/guard"
 )
 
 func TestRateAllowsABurstAndThenTwentyASecond(t *testing.T) {
@@ -52,5 +54,28 @@ func TestOnlyUnusedQuotasAreDropped(t *testing.T) {
 	}
 	if now = now.Add(2 * abandonedTTL); of("streaming") != streaming || of("abandoned") == abandoned {
 		t.Error("wrong quotas after two days")
+	}
+}
+
+func TestAQuotaExpiresExactlyAtItsLimit(t *testing.T) {
+	for _, c := range []struct {
+		call    string
+		crowded bool
+		after   time.Duration
+	}{{"", false, time.Minute}, {"id", false, 24 * time.Hour}, {"id", true, time.Minute}} {
+		q := &quota{uses: map[string]use{}}
+		q.setCall("key", c.call)
+		if end := q.refilled.Add(c.after); q.expired(end.Add(-1), c.crowded) || !q.expired(end, c.crowded) {
+			t.Errorf("%+v: the quota expires at another time", c)
+		}
+	}
+}
+
+func TestOnlyTokensWithASubjectShareAQuota(t *testing.T) {
+	for subject, want := range map[string]bool{"": false, "ada": true} {
+		scope := guard.Scope{Creator: "web", Subject: subject}
+		if got := quotaKeyOf(&guard.Holder{Scope: scope, Token: "a"}) == quotaKeyOf(&guard.Holder{Scope: scope, Token: "b"}); got != want {
+			t.Errorf("with the subject %q, got %t", subject, got)
+		}
 	}
 }
