@@ -65,7 +65,9 @@ func holdForLimit(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 	if l == nil || isOrdered(k, rec) || rec.Keyed() && !rec.Permit {
 		return false
 	}
-	enterLimit(ctx, k, l, rec, limit.Ordinary)
+	if enterLimit(ctx, k, l, rec, limit.Ordinary); rec.Permit {
+		ctx.RecheckExemptRuns(k) // one of their calls may wait for the permit
+	}
 	return true
 }
 
@@ -215,31 +217,41 @@ func LimitPosition(view kv.View, rec *call.Record) (at keyed.LimitOffer, own boo
 }
 
 // exemptInLimit lets the calls of a run that wait in a limit start despite their socket's backpressure.
-// For a call of a mailbox key, it exempts the key's first call.
+// For a call of a mailbox key, it exempts the key's first call, and the retries that hold its permits.
 func exemptInLimit(ctx *apply.Context, k *socket.Socket, run messages.CallID) {
 	if !k.HasSharedLimit() {
 		return
 	}
 	findInRun(ctx.Tx, k, run, 0, func(rec *call.Record) (mailbox.Entry, bool) {
-		at, _ := LimitPosition(ctx.Tx, rec)
-		if at.Calls == 0 || rec.Socket != k.ID {
-			return mailbox.Entry{}, false
+		if rec.Socket == k.ID && rec.Keyed() && !rec.Permit && rec.Waits() {
+			for _, seq := range keyed.Load(ctx.Tx, keyed.Of(rec.Call)).Holders {
+				exemptPosition(ctx, k, call.At(ctx.Tx, call.Place{Seq: seq}))
+			}
 		}
-		l := limits.Must(ctx, k.Config.Processor, at.Limit)
-		switch q := l.Queue(at.Queue); {
-		case q.Class != limit.Ordinary || q.Socket != k.Number:
-		case rec.Held == messages.Hold_HOLD_LIMIT:
-			leaveLimit(ctx, k, rec)
-			enterLimit(ctx, k, l, rec, limit.Exempt)
-			ctx.Recent.Calls.Put(ctx.Tx, rec)
-		default:
-			key := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
-			withdrawLimitOffer(ctx, key)
-			putLimitOffer(ctx, k, l, key, limit.Exempt)
-			settleKey(ctx, key)
-		}
+		exemptPosition(ctx, k, rec)
 		return mailbox.Entry{}, false
 	})
+}
+
+// exemptPosition exempts the call at rec's LimitPosition, if it belongs to the socket.
+func exemptPosition(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	at, _ := LimitPosition(ctx.Tx, rec)
+	if at.Calls == 0 || rec.Socket != k.ID {
+		return
+	}
+	l := limits.Must(ctx, k.Config.Processor, at.Limit)
+	switch q := l.Queue(at.Queue); {
+	case q.Class != limit.Ordinary || q.Socket != k.Number:
+	case rec.Held == messages.Hold_HOLD_LIMIT:
+		leaveLimit(ctx, k, rec)
+		enterLimit(ctx, k, l, rec, limit.Exempt)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	default:
+		key := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
+		withdrawLimitOffer(ctx, key)
+		putLimitOffer(ctx, k, l, key, limit.Exempt)
+		settleKey(ctx, key)
+	}
 }
 
 // limitDeadlock returns a failure if a call blocks an attempt that has a place in the call's own limit.
