@@ -1,0 +1,61 @@
+package selection
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestRunIsFoundInTwoScansAtAnyDepth(t *testing.T) {
+	for _, childrenFirst := range []bool{false, true} {
+		source, id := new(pagedSource), func(i int) messages.CallID { return messages.DeriveCallID("test", "", uint64(i), 1) }
+		for i := range 10 {
+			source.calls = append(source.calls, &messages.Erasable{Id: id(i).Bytes(), Tracking: id(0).Bytes(), Parents: [][]byte{id(i - 1).Bytes()}})
+		}
+		if childrenFirst {
+			slices.Reverse(source.calls)
+		}
+		s, _ := Parse(kv.NewMap(), "export", &messages.EraseRequest{Ids: []string{id(2).String()}})
+		s.Groups = []messages.GroupID{1}
+		scans := 0
+		err := s.FindCalls(t.Context(), Snapshots{source}, func() error { scans++; return nil })
+		// There is one look-up, then five pages of the run, and at most four of children.
+		if err != nil || len(s.Calls) != 8 || scans != 2 || source.count > 10 {
+			t.Errorf("children first %t: %d calls, %d scans, %d queries, %v", childrenFirst, len(s.Calls), scans, source.count, err)
+		}
+	}
+}
+
+func TestRerunSelectsOnlyTheCallThatItRepaired(t *testing.T) {
+	failed, parent := messages.DeriveCallID("test", "", 1, 1), messages.DeriveCallID("test", "", 2, 1)
+	source := &pagedSource{calls: []*messages.Erasable{{Id: parent.Bytes()}, {Id: failed.Bytes()}, {Id: failed.Repaired().Bytes(), Parents: [][]byte{parent.Bytes(), failed.Bytes()}}}}
+	s, _ := Parse(kv.NewMap(), "erase", &messages.EraseRequest{Ids: []string{failed.Repaired().String()}})
+	s.Groups = []messages.GroupID{1}
+	if err := s.FindCalls(t.Context(), source, nil); err != nil || len(s.Calls) != 2 || s.Calls[failed] == nil {
+		t.Fatalf("got %v, %v", s.Calls, err)
+	}
+	source.calls[1] = &messages.Erasable{Id: failed.Bytes(), Ended: true}
+	if err := s.FindCalls(t.Context(), source, nil); err != nil || !s.Calls[failed].Ended {
+		t.Errorf("a second search has not updated the call: %v", err)
+	}
+}
+
+func TestActorIsIdentifiedByProcessorClassAndID(t *testing.T) {
+	class := cartClass()
+	for _, s := range [][2]string{{"shop.Cart.add", "Cart.add"}, {"shop.Cart.pay", "Cart.pay"}, {"own.name", "Cart.add"}, {"shop.User.add", "User.add"}} {
+		class.addSocket(&messages.Object{Id: s[0], Name: s[0], Spec: &messages.Object_Socket{Socket: &messages.Socket{Function: s[1]}}})
+	}
+	a := class.actor("1")
+	if !slices.Equal(class.Prefixes, []string{"shop.Cart"}) || len(a.selectors()) != 2 || !a.Is(class, "1") || a.Is(class, "2") ||
+		a.Is(&Class{Processor: class.Processor, Name: "User"}, "1") || a.Is(&Class{Processor: &messages.Object{Id: "q"}, Name: "Cart"}, "1") {
+		t.Errorf("the class is %+v, and the selectors are %v", class, a.selectors())
+	}
+	for call, want := range map[*messages.Erasable]bool{{Key: "1", Socket: "own.name"}: true, {Key: "1", Name: "shop.Cart.removed"}: true,
+		{Key: "2", Socket: "own.name"}: false, {Key: "1", Socket: "shop.User.add", Name: "shop.User.add"}: false} {
+		if a.owns(call) != want {
+			t.Errorf("owns %v: want %t", call, want)
+		}
+	}
+}
