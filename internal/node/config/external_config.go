@@ -91,15 +91,14 @@ func (c *Config) findServers(o ExternalOptions) error {
 		}
 	default:
 		servers := c.localServers(addresses)
+		joined := slices.DeleteFunc(slices.Clone(servers), func(e discovery.Entry) bool { return e.Network == "" })
 		switch {
 		case len(servers) == 0 && len(addresses) > 0:
 			return errors.New("FLOW_WORKER_TOKEN is not set; " + createToken)
 		case len(servers) == 0:
 			return errors.New("FLOW_API is not set, and no node is running on this machine; set it to the URL of the API, such as https://flow.example.com")
-		case slices.ContainsFunc(servers, func(e discovery.Entry) bool {
-			return e.Network != "" && e.Network != cmp.Or(servers[0].Network, e.Network)
-		}):
-			return fmt.Errorf("several networks are running on this machine; select one with FLOW_API, such as FLOW_API=%s", servers[0].API)
+		case slices.ContainsFunc(joined, func(e discovery.Entry) bool { return e.Network != joined[0].Network }):
+			return fmt.Errorf("several networks are running on this machine; select one with FLOW_API, such as FLOW_API=%s", joined[0].API)
 		}
 		for _, e := range servers {
 			c.Join = append(c.Join, e.Gossip)

@@ -23,7 +23,7 @@ func TestExternalNodesAndLibrariesFindTheirServers(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
 	usual, _ := discovery.Dir()
-	for dir, networks := range map[string][]string{usual: {"x", "", "x"}, shared: {"x", "y"}} {
+	for dir, networks := range map[string][]string{usual: {"x", "", "x"}, shared: {"", "x", "y"}} {
 		for i, network := range networks {
 			port, _ := testports.Reserve("127.0.0.1")
 			seat, err := discovery.Enter(t.Context(), dir, discovery.Options{Given: true, Bind: "127.0.0.1", Port: port, Describe: func(int, int) (discovery.Entry, error) {
