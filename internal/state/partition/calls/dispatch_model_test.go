@@ -378,3 +378,22 @@ func TestOnlyAPlaceInTheSameLimitCausesADeadlock(t *testing.T) {
 		})
 	}
 }
+
+func TestCallsInAVersionsQueueObeyLaterRules(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule   func(*messages.ConfigureSocket)
+		starts int
+	}{
+		"none":         {func(*messages.ConfigureSocket) {}, 3},
+		"pause":        {func(k *messages.ConfigureSocket) { k.Paused = true }, 0},
+		"rate limit":   {LimitedTo("1/h"), 1},
+		"order":        {inOrder, 1},
+		"shared limit": {Sharing("db"), 1},
+	} {
+		w := dispatchWorld(t, dispatchMode(2, 100, false))
+		w.Batch("A", "a", 3)
+		equal(t, "hold", w.Get("a").Held, messages.Hold_HOLD_VERSION)
+		w.Socket("A", c.rule)
+		equal(t, name, len(grantVersion(w, "old", oldVersion, 8)), c.starts)
+	}
+}
