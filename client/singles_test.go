@@ -103,6 +103,7 @@ func TestRequestsGoOverHTTP2WhenNoMoreFilesMayBeOpened(t *testing.T) {
 	if _, err := c.Run(within(t, time.Minute), "echo", strings.Repeat("x", 32<<10)); err != nil {
 		t.Fatal(err) // over HTTP/2, to which one file has gone now
 	}
+	dialled.Store(1) // the transport may have dialled more than once for that request
 	all := make(chan struct{})
 	there := sync.OnceFunc(func() { close(all) })
 	a.before = func(ctx context.Context, _ *messages.RunRequest) error {
