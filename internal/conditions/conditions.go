@@ -67,8 +67,10 @@ func Skip(t testing.TB, reason string, skipped ...Condition) {
 		skipped = slices.Concat(changes, checks)
 	}
 	for _, c := range skipped {
-		exemptions.Store(exemption{t.Name(), c}, true)
-		t.Cleanup(func() { exemptions.Delete(exemption{t.Name(), c}) })
+		// Only the first call removes it, because its cleanup runs after those of all later harnesses.
+		if _, repeated := exemptions.LoadOrStore(exemption{t.Name(), c}, true); !repeated {
+			t.Cleanup(func() { exemptions.Delete(exemption{t.Name(), c}) })
+		}
 	}
 }
 

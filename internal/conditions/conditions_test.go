@@ -21,6 +21,12 @@ func TestSkipCoversOnlyItsTestAndConditions(t *testing.T) {
 		Skip(t, "this tests Skip", Twin)
 		t.Run("subtest", func(t *testing.T) { want(t, Leaks) })
 	})
+	t.Run("two harnesses", func(t *testing.T) {
+		for range 2 {
+			Skip(t, "this tests Skip", Twin)
+			t.Cleanup(func() { want(t, Leaks) })
+		}
+	})
 	want(t, Twin, Leaks)
 }
 
