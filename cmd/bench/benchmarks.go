@@ -65,6 +65,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	calls.Overload,
 	storage.PowerLoss,
 	calls.MoreSockets,
+	calls.MoreProcessors,
 	calls.MorePartitions,
 	topology.SixServers,
 	calls.Backlog,

@@ -118,6 +118,39 @@ func measureEcho(ctx context.Context, w *harness.Network, o harness.Options, r *
 	return ctx.Err()
 }
 
+// MoreProcessors measures the node's CPU time to add a processor with a socket and a first call. Each
+// result is the mean of the 50 processors around a count.
+func MoreProcessors(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
+	const (
+		few, many, around = 50, 300, 25
+		reported          = 70 * time.Millisecond // by then, the agent has sent its report
+	)
+	if !o.Requests("added processors") {
+		return nil
+	}
+	w, err := harness.StartNetwork(ctx, o, filepath.Join(dir, "processors"), 1)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	used := []time.Duration{w.CPUTime()} // by the number of added processors
+	for i := range many + around {
+		if err := w.MakeSocket(ctx, moreName(i), "echo", &messages.Processor{BuiltinEcho: true, Concurrency: 1}); err != nil {
+			return fmt.Errorf("add processor %d: %w", i+1, err)
+		}
+		if err := harness.Pause(ctx, reported); err != nil {
+			return err
+		}
+		used = append(used, w.CPUTime())
+	}
+	cost := func(n int) float64 { return 1000 * (used[n+around] - used[n-around]).Seconds() / (2 * around) }
+	for _, n := range []int{few, many} {
+		r.AddResource(1, fmt.Sprintf("node CPU time to add processor %d", n), cost(n), "ms")
+	}
+	r.AddResource(1, fmt.Sprintf("node CPU time to add processor %d / %d", many, few), 100*cost(many)/cost(few), "%")
+	return nil
+}
+
 // MorePartitions measures calls of as many processors as there are partitions.
 func MorePartitions(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
 	if !o.Wants("partitions") {
