@@ -24,7 +24,7 @@ type ModelFollower struct {
 	Model   *replica.Model
 	Members *membership.View
 	Gossip  *gossip.Membership
-	Agent   *agent.Agent
+	Agent   interface{ Assign(agent.Assignments) }
 	Format  func(level uint32) error // upgrades the state store, and may be nil
 	Kick    func()                   // wakes the loops that reconcile replicas
 	Restart func(reason string)
@@ -32,6 +32,14 @@ type ModelFollower struct {
 
 	toldLevel uint32 // the feature level that was last gossiped
 	objects   model.ObjectCache
+	assigned  assignmentSource // of the latest assignments
+}
+
+// assignmentSource identifies everything that the agent's assignments depend on.
+type assignmentSource struct {
+	replica *replica.Replica // a view's version is a position in this replica's log
+	version string           // see model.ViewVersion
+	level   uint32           // as the agent sees it, which can be later than the view shows it
 }
 
 // Run does, after each change of the model, what the change asks of
@@ -45,7 +53,7 @@ func (f *ModelFollower) Run(ctx context.Context) {
 		f.heedName()
 		f.skipForgottenBoots()
 		f.Members.SaveAddresses()
-		f.assign(ctx)
+		f.assign()
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -113,15 +121,26 @@ func (f *ModelFollower) heedName() {
 	}
 }
 
-// assign tells the agent what the model asks of this node.
-func (f *ModelFollower) assign(ctx context.Context) {
-	_ = f.Model.View(ctx, func(view kv.View, applied uint64) error {
+// assign sends the agent its assignments, unless they are unchanged. Reading and reconciling them takes
+// time for each processor, and most changes of the model do not affect them.
+func (f *ModelFollower) assign() {
+	meta, err := f.Model.Replica()
+	if err != nil {
+		return
+	}
+	level := f.Model.CachedLevel()
+	_ = meta.View(func(view kv.View, applied uint64) error {
+		source := assignmentSource{meta, string(model.ViewVersion(view, f.Self.Node)), level}
+		if source == f.assigned && level >= messages.LevelFleet { // views have no version below that level
+			return nil
+		}
 		var a agent.Assignments
 		f.objects.Read(view, func(cached kv.View) { a = assignment.Read(cached, applied, f.Self.Node) })
 		if f.Config.Role == messages.RoleServer {
 			a.Standby = nil // below LevelRoles, the model does not know that the node runs no calls
 		}
 		f.Agent.Assign(a)
+		f.assigned = source
 		return nil
 	})
 }

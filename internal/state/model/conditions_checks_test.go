@@ -39,6 +39,7 @@ func (s scenario) checkInvariants(random *rand.Rand) {
 	}
 	for _, step := range s.steps() {
 		checkExternalStep(step)
+		checkViewVersions(step)
 		for w := range step.Writes.Writes() {
 			if !conditions.HasPrefix(w.Key, objects) || conditions.SameAt(w.Key, step.Before, step.After) {
 				continue

@@ -37,6 +37,16 @@ func (c *ObjectCache) Read(view kv.View, read func(kv.View)) {
 	maps.DeleteFunc(c.objects, func(_ string, o *cachedObject) bool { return o.lastRead != c.reads })
 }
 
+// alreadyRead returns an object that the current Read of the view's ObjectCache has used, or nil.
+func alreadyRead(view kv.View, key []byte) *messages.Object {
+	if v, ok := view.(*sharingView); ok {
+		if o := v.shared.objects[string(key)]; o != nil && o.lastRead == v.shared.reads {
+			return o.object
+		}
+	}
+	return nil
+}
+
 // decodeIn is decode with the view's ObjectCache, if it has one.
 func decodeIn(view kv.View, key, value []byte) *messages.Object {
 	v, ok := view.(*sharingView)

@@ -1,10 +1,14 @@
 package model
 
 import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -41,4 +45,90 @@ func TestExternalNodesViewLeavesCachedObjectsUnchanged(t *testing.T) {
 			t.Error("only the node's copy of the processor may have its version")
 		}
 	})
+}
+
+func TestObjectCacheLooksUpAnObjectOnceInEachRead(t *testing.T) {
+	w, cache := atLevel(t, testLevel), new(ObjectCache)
+	o := w.do(processor("p", 1, "f")).Object
+	for range 2 {
+		tx := &countingTx{Tx: w.state}
+		cache.Read(tx, func(view kv.View) {
+			load(view, o.Kind, o.Id)
+			load(view, o.Kind, o.Id)
+		})
+		w.equal("lookups", tx.reads, 1)
+	}
+}
+
+// agentInputs describes everything that a node's agent gets from the model.
+func agentInputs(view kv.View, node messages.NodeID) string {
+	describe := func(o *messages.Object) []byte {
+		if o.GetProcessor() != nil {
+			o = forAgents(o)
+			o.Version, o.Lastupdated = 0, 0
+		}
+		return encode(o)
+	}
+	active, candidates := ActiveProcessors(view), Candidates(view, node)
+	var objects [][]byte
+	for _, o := range append(candidates, load(view, messages.Kind_KIND_NODE, string(node))) {
+		objects = append(objects, describe(o))
+	}
+	for _, a := range Assignments(view, node) {
+		objects = append(objects, describe(a.Processor), describe(a.Next), describe(a.Deployment))
+	}
+	return fmt.Sprintf("%v %v %v %t %t %q", active, Packed(view, candidates), PlacedOnly(view, node, candidates), Lends(view), IsPaused(view), objects)
+}
+
+// checkViewVersions requires that a command changes no agent's inputs without changing its ViewVersion.
+// It skips large networks to save time.
+func checkViewVersions(step conditions.Step) {
+	before, after := caching(step.Before), caching(step.After)
+	if !hasFleet(before) || counted(after, kindCount(messages.Kind_KIND_NODE)) > 4 {
+		return
+	}
+	for _, id := range keysBelow(after, objectKey(messages.Kind_KIND_NODE, "")) {
+		if node := messages.NodeID(id); bytes.Equal(ViewVersion(before, node), ViewVersion(after, node)) {
+			conditions.Require(agentInputs(before, node) == agentInputs(after, node), "%v changed the assignments of %s, but not their version", step, node)
+		}
+	}
+}
+
+// A server reads its assignments through an ObjectCache, and only when ViewVersion has changed.
+func TestAssignmentsThatAreReadOnlyForANewVersionAreCurrent(t *testing.T) {
+	type follower struct {
+		cache   ObjectCache
+		version []byte
+		inputs  string
+	}
+	for seed := *first; seed < *first+4; seed++ {
+		rng, w := rand.New(rand.NewPCG(seed, 10)), atLevel(t, testLevel)
+		w.do(supporting("b", 1, testLevel))
+		o := &oracle{nodes: newOracleNodes("a", "b"), queues: map[string]bool{}, processors: map[string]*oracleProcessor{}, sockets: map[string]*oracleSocket{}, plugs: map[string]*oraclePlug{}}
+		*o.nodes.level = testLevel
+		followers, skipped := map[messages.NodeID]*follower{"node-a": {}, "node-b": {}}, 0
+		for step := range commandsPerLife {
+			m, _ := randomCommand(rng, w, o, step)
+			if w.try(m); rng.IntN(6) == 0 {
+				w.acknowledge(1)
+				w.acknowledge(2)
+				o.acknowledged()
+			}
+			o.serve(w)
+			for node, f := range followers {
+				if version := ViewVersion(w.state, node); bytes.Equal(version, f.version) {
+					skipped++
+				} else {
+					f.version = version
+					f.cache.Read(w.state, func(view kv.View) { f.inputs = agentInputs(view, node) })
+				}
+				if want := agentInputs(w.state, node); f.inputs != want {
+					t.Fatalf("seed %d, step %d: after %T {%v}, %s has\n%s\nwant\n%s", seed, step, m, m, node, f.inputs, want)
+				}
+			}
+		}
+		if skipped == 0 {
+			t.Errorf("seed %d: every command changed the version", seed)
+		}
+	}
 }

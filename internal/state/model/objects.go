@@ -74,6 +74,9 @@ func decode(key, value []byte) *messages.Object {
 // load gives the object with an id, or nil.
 func load(view kv.View, kind messages.Kind, id string) *messages.Object {
 	key := objectKey(kind, id)
+	if o := alreadyRead(view, key); o != nil {
+		return o
+	}
 	if value, ok := view.Get(key); ok {
 		return decodeIn(view, key, value)
 	}

@@ -71,7 +71,7 @@ func Candidates(view kv.View, node messages.NodeID) []*messages.Object {
 		placed[id] = true
 	}
 	ids := slices.DeleteFunc(keysBelow(view, objectKey(messages.Kind_KIND_PROCESSOR, "")), func(id string) bool {
-		return !placed[deploymentID(id, host.Id)] && !standsBy(view, id, node)
+		return !standsBy(view, id, node) && !placed[deploymentID(id, host.Id)]
 	})
 	found := loadAll(view, messages.Kind_KIND_PROCESSOR, ids)
 	sortBy(found, byAge)

@@ -11,8 +11,9 @@ import (
 var viewKinds = []messages.Kind{messages.Kind_KIND_DEPLOYMENT, messages.Kind_KIND_NODE, messages.Kind_KIND_PROCESSOR,
 	messages.Kind_KIND_SCHEDULER, messages.Kind_KIND_JOIN_TOKEN, messages.Kind_KIND_NETWORK}
 
-// ViewVersion returns a value that changes whenever a worker node's view of the model changes. A
-// server compares it instead of computing the view again. It is valid from LevelFleet on.
+// ViewVersion returns a value that changes whenever a node's view of the model changes. A server
+// compares it instead of computing a worker node's view, or its own assignments, again. It is valid from
+// LevelFleet on.
 func ViewVersion(view kv.View, node messages.NodeID) []byte {
 	version := make([]byte, 16)
 	shared, _ := view.Get([]byte(allViews))
