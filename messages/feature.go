@@ -439,4 +439,7 @@ const (
 	// LevelRestartNotes is the first level at which a call's history says that it ran again because of
 	// another call in its process.
 	LevelRestartNotes = 14
+	// LevelPinnedRoutes is the first level at which a pinned-only node does not run a Celery queue that
+	// has fallen back to its version.
+	LevelPinnedRoutes = 14
 )

@@ -87,6 +87,7 @@ func checkQueueRouting(step conditions.Step, c *messages.ConfigureProcessor, nod
 				if members = append(members, e.Version); !e.PinnedOnly {
 					ready = append(ready, e.Version)
 				}
+				require(!e.PinnedOnly || e.Version != route.Version || FeatureLevel(step.After) < messages.LevelPinnedRoutes, "groups")
 			}
 		}
 		for i, group := range route.Groups {

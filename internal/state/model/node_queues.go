@@ -83,20 +83,23 @@ func (s *versionSet) routing(view kv.View) *messages.QueueRouting {
 		r.Beat = &messages.QueueRoute{}
 		routes, members = append(routes, r.Beat), append(members, s.beatNodes())
 	}
-	nodes := s.nodesWith(func(*messages.ExternalCode) bool { return true })
-	groups := groupNodes(r, nodes, members)
 	preferred := s.queueVersions()
 	for i, route := range routes {
-		ready := map[string]bool{}
+		route.Version = firstReadyVersion(preferred, members[i])
+		if FeatureLevel(view) >= messages.LevelPinnedRoutes { // any member of that version gets calls that are not pinned
+			members[i] = slices.DeleteFunc(members[i], func(node *messages.Object) bool {
+				e := node.GetNode().External
+				return e.PinnedOnly && e.Version == route.Version
+			})
+		}
+	}
+	nodes := s.nodesWith(func(*messages.ExternalCode) bool { return true })
+	groups := groupNodes(r, nodes, members)
+	for i, route := range routes {
 		for _, node := range members[i] {
-			e := node.GetNode().External
-			route.Groups, route.Versions = append(route.Groups, groups[node.Id]), append(route.Versions, e.Version)
-			ready[e.Version] = ready[e.Version] || !e.PinnedOnly
+			route.Groups, route.Versions = append(route.Groups, groups[node.Id]), append(route.Versions, node.GetNode().External.Version)
 		}
 		route.Groups, route.Versions = slices.Compact(slices.Sorted(slices.Values(route.Groups))), sortedSet(route.Versions)
-		if at := slices.IndexFunc(preferred, func(version string) bool { return ready[version] }); at >= 0 {
-			route.Version = preferred[at]
-		}
 		fallsBack := route.Version != "" && route.Version != s.current()
 		if fallsBack && route != r.Beat {
 			route.Missing = s.functionsLacking(view, s.find(route.Version))
@@ -104,6 +107,18 @@ func (s *versionSet) routing(view kv.View) *messages.QueueRouting {
 		r.Uniform = r.Uniform && len(members[i]) == len(nodes) && !fallsBack
 	}
 	return r
+}
+
+// firstReadyVersion returns the first of the versions that has a node without --pinned-only, or "".
+func firstReadyVersion(versions []string, nodes []*messages.Object) string {
+	for _, version := range versions {
+		for _, node := range nodes {
+			if e := node.GetNode().External; e.Version == version && !e.PinnedOnly {
+				return version
+			}
+		}
+	}
+	return ""
 }
 
 // nodesWith returns the nodes that have slots, and whose code meets a condition.
