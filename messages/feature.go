@@ -442,4 +442,6 @@ const (
 	// LevelPinnedRoutes is the first level at which a pinned-only node does not run a Celery queue that
 	// has fallen back to its version.
 	LevelPinnedRoutes = 14
+	// LevelRateCleanup is the first level at which a deleted socket's rate limit is deleted too.
+	LevelRateCleanup = 14
 )

@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
@@ -86,6 +88,11 @@ func removeIfEmpty(ctx *apply.Context, k *socket.Socket) {
 		return
 	}
 	k.Stage = socket.Removed
+	if k.Config.Ratelimit != "" && ctx.Partition.Level >= messages.LevelRateCleanup {
+		calls.SetSocketRate(ctx, k, "")
+		k.Config = proto.CloneOf(k.Config) // the original is shared with a cache
+		k.Config.Ratelimit = ""            // or the next save would store the rate limit again
+	}
 	k.SaveConfig(ctx.Tx)
 	k.ForgetKinds(ctx.Tx)
 	ctx.DropMetrics(k)

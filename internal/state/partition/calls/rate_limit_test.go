@@ -7,6 +7,8 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/state/ratelimit"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
@@ -53,6 +55,25 @@ func TestRateLimitSpreadsCalls(t *testing.T) {
 	}
 	w.Is("four", IsFinished)
 	noPaces(w)
+}
+
+func TestRateLimitIsDeletedWithItsSocket(t *testing.T) {
+	for level, want := range map[uint32]bool{messages.LevelRateCleanup - 1: true, messages.LevelRateCleanup: false} {
+		w := NewWorld(t)
+		w.Do(&messages.SetFeatureLevel{Level: level})
+		w.Socket("A", LimitedTo("5/s"))
+		w.Grant("n1/1", "0", 8)
+		w.Ok(w.WantStarted(w.Send("A", "one"), "one")[0])
+		w.Do(&messages.RemoveSocket{Socket: "A"})
+		if !want {
+			noPaces(w)
+		}
+		passed(w, nil, Second)
+		k, _ := socket.Load(w.State, "A", nil)
+		if _, stored := w.State.Get(ratelimit.OfSocket(k.Number)); stored != want {
+			t.Errorf("at level %d, the rate limit is stored: %t, want %t", level, stored, want)
+		}
+	}
 }
 
 func TestRateLimitOfAProcessorHoldsForAllItsSockets(t *testing.T) {

@@ -2,6 +2,7 @@ package partitiontest
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/conditions"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -9,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/queue"
+	"github.com/elasticcode/flow/internal/state/partition/state/ratelimit"
 	"github.com/elasticcode/flow/internal/state/partition/state/sink"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
@@ -17,7 +19,7 @@ import (
 // permanent lists the prefixes of the keys that a partition keeps after everything has been deleted.
 var permanent = []string{
 	"n", "B/n", "N/p", "Mc/", "x/n/", "x/a/", "x/i/", // counters
-	"k/", "i/", "h/", "f/", "L/s", // the record of a deleted socket, which rejects late messages and ticks
+	"k/", "i/", "h/", "f/", // the record of a deleted socket, which rejects late messages and ticks
 	"v/",   // a node's ended sessions cannot be revived
 	"B/l/", // the next backup deletes the expired leases
 	"R/g/", // gaps in the clock
@@ -45,6 +47,12 @@ func (s *Scenario) requireNoLeaks(r *conditions.Replica, random *rand.Rand) {
 	if tooLarge(r.State) {
 		return
 	}
+	kept := slices.Clone(permanent)
+	for _, k := range socket.All(r.State) {
+		if k.Stage == socket.Removed && k.Config.Ratelimit != "" { // it was deleted below LevelRateCleanup
+			kept = append(kept, string(ratelimit.OfSocket(k.Number)))
+		}
+	}
 	r.Do(&messages.SetFeatureLevel{Level: messages.FeatureLevel})
 	stages := []func(*conditions.Replica){endSessions, deleteObjects, cancelWorkflows}
 	for _, i := range random.Perm(len(stages)) {
@@ -63,7 +71,7 @@ func (s *Scenario) requireNoLeaks(r *conditions.Replica, random *rand.Rand) {
 	conditions.NoError(partition.Check(r.State))
 	var leaked [][]byte
 	for w := range r.State.Writes() {
-		if !conditions.HasPrefix(w.Key, permanent...) {
+		if !conditions.HasPrefix(w.Key, kept...) {
 			leaked = append(leaked, w.Key)
 		}
 	}
