@@ -25,13 +25,19 @@ const (
 // Settle proposes a command until the group has answered it. An error means
 // that the context has ended; a refusal is in the reply.
 func Settle(ctx context.Context, p Proposer, group messages.GroupID, m proto.Message) (*messages.Reply, error) {
+	return SettleUnless(ctx, p, group, m, func(*messages.ErrorInfo) bool { return false })
+}
+
+// SettleUnless is like Settle, but also returns a temporary refusal for which final reports true. It
+// still retries a proposal that does not reach the group.
+func SettleUnless(ctx context.Context, p Proposer, group messages.GroupID, m proto.Message, final func(*messages.ErrorInfo) bool) (*messages.Reply, error) {
 	pause := FirstRetryPause
 	for {
 		reply, _, err := p.Propose(ctx, group, m)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if err == nil && reply.GetError() != nil {
+		if err == nil && reply.GetError() != nil && !final(reply.Error) {
 			err = reply.Error.Err()
 		}
 		if err == nil {

@@ -211,7 +211,7 @@ func (g *granter) grant(c actor.Context) {
 	job, self, session := g.job, c.Self(), g.session
 	g.pool.Do(func() {
 		defer cancel()
-		if reply, err := actors.Settle(ctx, g.proposer, job.group, m); err == nil {
+		if reply, err := actors.SettleUnless(ctx, g.proposer, job.group, m, tooManySlots); err == nil {
 			g.system.Tell(self, &granted{session, w, reply, job})
 		}
 	})
@@ -265,8 +265,13 @@ func (g *granter) refused(c actor.Context, refusal *messages.ErrorInfo) {
 	}
 	g.system.Log.Warn("credit grant was rejected", "actor", c.Self().Id, "partition", g.job.group, "error", refusal.Err())
 	pause := grantPause
-	if messages.KindError(refusal.Kind) == messages.Exhausted {
+	if tooManySlots(refusal) {
 		pause, g.refusals = exhaustedPause<<min(g.refusals, 4), g.refusals+1
 	}
 	g.retry.Arm(g.system, c.Self(), time.Now().Add(pause), &grantAgain{})
+}
+
+// tooManySlots reports whether a partition refused a grant because the processor has too many slots.
+func tooManySlots(refusal *messages.ErrorInfo) bool {
+	return messages.KindError(refusal.Kind) == messages.Exhausted
 }

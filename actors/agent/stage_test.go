@@ -212,6 +212,9 @@ func (s *stage) Propose(ctx context.Context, _ messages.GroupID, m proto.Message
 		s.note(callName(c.Call), strings.ToLower(c.Outcome.String()), details(c))
 	}
 	response, err := s.request(ctx, kind)
+	if response == "surplus" { // unlike "full", it is the partition's reply
+		return &messages.Reply{Error: messages.InfoOf(stageErrors["full"])}, nil, nil
+	}
 	reply := &messages.Reply{Result: &messages.Reply_Completed{Completed: &messages.Completed{Stale: response == "stale", ClaimRefused: response == "refused"}}}
 	if len(outcomes) > 1 {
 		reply = &messages.Reply{Result: &messages.Reply_Replies{Replies: &messages.Replies{Replies: slices.Repeat([]*messages.Reply{reply}, len(outcomes))}}}
