@@ -18,7 +18,6 @@ var toleratesFailures = map[string]string{
 	"calls.(*Service).Latest tasks.(*Workflows).change": "the command is committed, and must not be repeated",
 	"calls.(*Service).ended":                            "the leader is asked next",
 	"calls.(*Service).listPositions":                    "calls stay readable without a quorum",
-	"guard.(*Guard).May objects.onSchedule[...]":        "the caller can then change only their own schedules",
 	"guard.(*Guard).catchUp":                            "an isolated node decides with its local model",
 	"guard.(*Guard).createScoped":                       "the caller retries",
 	"guard.(*Guard).mayRunCached":                       "the full check decides",

@@ -170,6 +170,11 @@ func (s *Service) May(ctx context.Context, procedure string, m proto.Message) bo
 	return s.guard.May(ctx, procedure, m)
 }
 
+// Permits is like May, but returns an error if the check fails.
+func (s *Service) Permits(ctx context.Context, procedure string, m proto.Message) (bool, error) {
+	return s.guard.Permits(ctx, procedure, m)
+}
+
 func (s *Service) CancelCall(ctx context.Context, request *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error) {
 	const op = "cancel"
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)

@@ -140,10 +140,23 @@ func (g *Guard) Allow(ctx context.Context, procedure string, m proto.Message) er
 }
 
 // May reports whether a request would be allowed. The request is hypothetical, so a denial is not
-// logged.
+// logged. A failed check counts as a denial. If that would mislead the caller, use Permits.
 func (g *Guard) May(ctx context.Context, procedure string, m proto.Message) bool {
+	allowed, _ := g.Permits(ctx, procedure, m)
+	return allowed
+}
+
+// Permits is like May, but returns an error if the check fails, for example because of a failed read.
+func (g *Guard) Permits(ctx context.Context, procedure string, m proto.Message) (bool, error) {
 	rule, ok := access.Of(procedure)
-	return ok && g.allow(ctx, g.now(), rule, m) == nil
+	if !ok {
+		return false, nil
+	}
+	err := g.allow(ctx, g.now(), rule, m)
+	if isRefusal(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // reconsider repeats a check with the latest state, because the permission or the object may have just

@@ -68,7 +68,11 @@ func (o *Service) describeNamed(ctx context.Context, all []*messages.NamedSchedu
 	readable := map[string]bool{}
 	for _, s := range all {
 		if _, known := readable[s.Socket]; !known {
-			readable[s.Socket] = o.guard.May(ctx, messagesconnect.MailboxesListProcedure, &messages.ListMailboxesRequest{Socket: s.Socket})
+			allowed, err := o.guard.Permits(ctx, messagesconnect.MailboxesListProcedure, &messages.ListMailboxesRequest{Socket: s.Socket})
+			if err != nil {
+				return err
+			}
+			readable[s.Socket] = allowed
 		}
 	}
 	return o.reads.View(ctx, func(view kv.View, _ uint64) error {

@@ -54,7 +54,9 @@ func onSchedule[R any](ctx context.Context, o *Service, op, socket, name string,
 	var response *R
 	if err == nil {
 		r.change.Socket = r.socket.ID
-		r.change.AnyOwner = o.guard.May(ctx, messagesconnect.MailboxesUpdateProcedure, &messages.UpdateMailboxRequest{Socket: r.socket.ID}) // UPDATE_SOCKET
+		r.change.AnyOwner, err = o.guard.Permits(ctx, messagesconnect.MailboxesUpdateProcedure, &messages.UpdateMailboxRequest{Socket: r.socket.ID}) // UPDATE_SOCKET
+	}
+	if err == nil {
 		response, err = do(bounded, r)
 	}
 	return rpc.Respond(response, rpc.Annotate(ctx, err, op, r.subject))

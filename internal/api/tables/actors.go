@@ -108,7 +108,11 @@ func (r *reading) classes(ctx context.Context) (classes []actorClass, err error)
 			continue
 		}
 		seen[request] = true
-		if !r.Guard.May(ctx, messagesconnect.ActorsListProcedure, &messages.ListActorsRequest{Class: request}) {
+		allowed, err := r.Guard.Permits(ctx, messagesconnect.ActorsListProcedure, &messages.ListActorsRequest{Class: request})
+		if err != nil {
+			return nil, err
+		}
+		if !allowed {
 			continue
 		}
 		processor := r.nameOf(messages.Kind_KIND_PROCESSOR, s.Processor)

@@ -33,8 +33,8 @@ type (
 		StoredRows(since, until int64) func(context.Context, *messages.Object) ([]*metric.Row, error)
 	}
 	Guard interface {
-		// May reports whether the caller may use a method. A denial is not logged.
-		May(ctx context.Context, procedure string, m proto.Message) bool
+		// Permits reports whether the caller may use a method. A denial is not logged.
+		Permits(ctx context.Context, procedure string, m proto.Message) (bool, error)
 		// Allow returns an error if the caller may not use a method.
 		Allow(ctx context.Context, procedure string, m proto.Message) error
 		// Sight returns a filter for the calls that the caller may see, or nil for all.

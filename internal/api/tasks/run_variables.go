@@ -41,7 +41,9 @@ func (w *Workflows) variablesOf(ctx context.Context, id, path string) (variables
 	defer cancel()
 	call, err := w.workflowCall(ctx, &messages.GetWorkflowRequest{Id: id, Steps: true})
 	if inner := (&messages.GetWorkflowRequest{Id: call.GetWorkflow(), Steps: true}); inner.Id != "" && !call.IsWorkflow { // the call of a saved workflow
-		if !w.Calls.May(ctx, messagesconnect.WorkflowsGetProcedure, inner) {
+		if allowed, err := w.Calls.Permits(ctx, messagesconnect.WorkflowsGetProcedure, inner); err != nil {
+			return nil, "", err
+		} else if !allowed {
 			return nil, "", messages.Errorf(messages.Denied, opEvaluate, id, "you do not have permission to read the workflow that this call started")
 		}
 		call, err = w.workflowCall(ctx, inner)
