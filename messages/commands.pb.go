@@ -17604,6 +17604,7 @@ type CallReply struct {
 	Rewind        *RewindPlan            `protobuf:"bytes,2,opt,name=rewind,proto3" json:"rewind,omitempty"`           // the reply to RewindCall
 	Repair        *RepairedCall          `protobuf:"bytes,610,opt,name=repair,proto3" json:"repair,omitempty"`         // the reply to RepairCall
 	Unresolved    [][]byte               `protobuf:"bytes,611,rep,name=unresolved,proto3" json:"unresolved,omitempty"` // with repair: children whose code only another partition can know
+	Repeated      bool                   `protobuf:"varint,612,opt,name=repeated,proto3" json:"repeated,omitempty"`    // a command with the same key has already started the rewind or repair
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -17664,6 +17665,13 @@ func (x *CallReply) GetUnresolved() [][]byte {
 		return x.Unresolved
 	}
 	return nil
+}
+
+func (x *CallReply) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
+	}
+	return false
 }
 
 // DeadLetter is a call that failed or expired, or a message of which no call was
@@ -21447,14 +21455,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tCompleted\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12(\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12$\n" +
-	"\rclaim_refused\x18\xba\x04 \x01(\bR\fclaimRefused\"\xac\x01\n" +
+	"\rclaim_refused\x18\xba\x04 \x01(\bR\fclaimRefused\"\xc9\x01\n" +
 	"\tCallReply\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12+\n" +
 	"\x06rewind\x18\x02 \x01(\v2\x13.flow.v1.RewindPlanR\x06rewind\x12.\n" +
 	"\x06repair\x18\xe2\x04 \x01(\v2\x15.flow.v1.RepairedCallR\x06repair\x12\x1f\n" +
 	"\n" +
 	"unresolved\x18\xe3\x04 \x03(\fR\n" +
-	"unresolved\"\xbb\x01\n" +
+	"unresolved\x12\x1b\n" +
+	"\brepeated\x18\xe4\x04 \x01(\bR\brepeated\"\xbb\x01\n" +
 	"\n" +
 	"DeadLetter\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12\x12\n" +

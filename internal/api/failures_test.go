@@ -156,3 +156,22 @@ func TestRepeatingAFailedChangeCompletesIt(t *testing.T) {
 		})
 	}
 }
+
+func TestRepeatingAFailedRewindOrRepairAuditsItOnce(t *testing.T) {
+	s := newFailingShop(t)
+	records := func() int { return strings.Count(s.must("Access/ListAudit {}"), "requested the ") }
+	before := records()
+	for _, request := range []string{
+		`Journals/Rewind {"id": "IN_REVIEW", "from": "sample.fails", "key": "k"}`,
+		`Journals/Repair {"ids": ["BROKEN"], "step": "sample.fails", "code": "COMMIT", "key": "k"}`,
+	} {
+		s.each(t, request, func(r *failtest.Run) error {
+			s.request(r, request)
+			s.must(request)
+			if added := records() - before; added != 1 {
+				return fmt.Errorf("the audit log has %d new records, want 1", added)
+			}
+			return nil
+		})
+	}
+}

@@ -21,22 +21,32 @@ func editsCalls(procedure string) bool {
 // RecordEdit adds an audit record for a change that the requester has made in a socket's partition.
 // If the socket does not exist, the record is the network's. what must not contain a payload.
 func (g *Guard) RecordEdit(ctx context.Context, socket, what string) error {
-	return g.RecordDetail(ctx, socket, what, "")
+	return g.RecordOnce(ctx, socket, what, "", false)
 }
 
-// RecordDetail is RecordEdit with a detail, which must be empty below LevelBulkRepair. An erasure does not
+// RecordOnce is RecordEdit with a detail, which must be empty below LevelBulkRepair. An erasure does not
 // change a detail, so it must not name calls or actors.
-func (g *Guard) RecordDetail(ctx context.Context, socket, what, detail string) error {
+//
+// If the request repeated an earlier one, it is recorded only if the log lacks the record. The earlier
+// request may have failed after its change.
+func (g *Guard) RecordOnce(ctx context.Context, socket, what, detail string, repeated bool) error {
 	// A client must not be able to avoid the record by disconnecting.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
 	defer cancel()
-	var o *messages.Object
+	if repeated {
+		g.catchUp(ctx) // another node may have added the record
+	}
+	record, needed := &messages.RecordEdit{Field: what, Detail: detail}, false
+	Sign(ctx, record)
 	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
-		o = model.EditedObject(view, socket)
+		if o := model.EditedObject(view, socket); o != nil {
+			record.Kind, record.Name = o.Kind, o.Id
+			needed = !repeated || !model.HasRecentEdit(view, record)
+		}
 		return nil
 	})
-	if err == nil && o != nil {
-		err = rpc.Refusal(g.config.Propose(ctx, &messages.RecordEdit{Kind: o.Kind, Name: o.Id, Field: what, Detail: detail}))
+	if err == nil && needed {
+		err = rpc.Refusal(g.config.Propose(ctx, record))
 	}
 	if err != nil {
 		return messages.Errorf(messages.Deadline, "", "", "the change was made, but could not be added to the audit log: %v", err)

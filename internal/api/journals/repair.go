@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -34,6 +35,7 @@ type repairer struct {
 	*Service
 	request *messages.RepairCallsRequest
 	command *messages.RepairCall // without the call
+	changed atomic.Bool          // a command may have done more than repeat an earlier one
 }
 
 // Repair rewinds or reruns the calls in which a step ran on some code, and waits for the rewinds.
@@ -179,6 +181,9 @@ func (r *repairer) repairCall(ctx context.Context, text string) (*messages.Repai
 	detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.Patience)
 	defer cancel()
 	reply, _, err := r.cluster.Propose(detached, id.Partition(), command)
+	if !reply.GetCall().GetRepeated() {
+		r.changed.Store(true)
+	}
 	return reply.GetCall().GetRepair(), rpc.Refusal(reply, err)
 }
 
@@ -286,7 +291,7 @@ func (r *repairer) audit(ctx context.Context, results []*messages.RepairedCall) 
 		detail = "failed, from " + cmp.Or(m.From, m.Step)
 	}
 	for _, socket := range slices.Sorted(maps.Keys(ids)) {
-		if err := r.guard.RecordDetail(ctx, socket, guard.DescribeCalls("requested the repair of", "call", ids[socket]), detail); err != nil {
+		if err := r.guard.RecordOnce(ctx, socket, guard.DescribeCalls("requested the repair of", "call", ids[socket]), detail, !r.changed.Load()); err != nil {
 			return err
 		}
 	}

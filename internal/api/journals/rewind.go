@@ -48,7 +48,7 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 	}
 	if !response.Plan.GetSkipped() && response.Plan.GetTurn() != 0 {
-		if err := s.auditRewind(ctx, id, position.GetIndex(), m.From); err != nil {
+		if err := s.auditRewind(ctx, id, position.GetIndex(), m.From, reply.GetCall().GetRepeated()); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
 	}
@@ -73,7 +73,7 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 }
 
 // auditRewind records that a rewind was requested, even if the client has disconnected.
-func (s *Service) auditRewind(ctx context.Context, id messages.CallID, index uint64, from string) error {
+func (s *Service) auditRewind(ctx context.Context, id messages.CallID, index uint64, from string, repeated bool) error {
 	if s.cluster.Level() < messages.LevelBulkRepair {
 		return nil
 	}
@@ -81,5 +81,5 @@ func (s *Service) auditRewind(ctx context.Context, id messages.CallID, index uin
 	if err != nil {
 		return err
 	}
-	return s.guard.RecordDetail(ctx, journal.Call.Socket, guard.DescribeCalls("requested the rewind of", "call", []string{id.String()}), "from "+from)
+	return s.guard.RecordOnce(ctx, journal.Call.Socket, guard.DescribeCalls("requested the rewind of", "call", []string{id.String()}), "from "+from, repeated)
 }

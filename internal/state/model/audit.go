@@ -18,6 +18,8 @@ const (
 	maxAudited    = 100_000
 	auditMaxAge   = int64(90 * 24 * time.Hour / time.Microsecond)
 	maxAuditDrops = 4 // maximum records dropped per new record
+
+	maxEditLookback = 1000 // records that HasRecentEdit reads
 )
 
 // audited records a change in the audit log unless it was rejected.
@@ -79,6 +81,21 @@ func (c *change) recordEdit(m *messages.RecordEdit) *messages.Error {
 	}
 	c.auditAs(m.By, &messages.Audited{Verb: "update", Kind: o.Kind, Name: o.Name, Id: o.Id, Fields: []string{m.Field}, Detail: c.auditDetail(m.Detail)})
 	return nil
+}
+
+// HasRecentEdit reports whether the latest record of an edit's object and field has the same user and
+// detail. The edit must name the object by its ID.
+func HasRecentEdit(view kv.View, m *messages.RecordEdit) bool {
+	read := 0
+	for k, value := range view.ScanBack([]byte(audits), kv.PrefixEnd([]byte(audits))) {
+		if r := decodeAudited(k, value); r.Id == m.Name && slices.Equal(r.Fields, []string{m.Field}) {
+			return r.User == m.By.GetUser() && r.Detail == m.Detail
+		}
+		if read++; read == maxEditLookback {
+			break
+		}
+	}
+	return false
 }
 
 // auditAs adds the time and the sender to the only audit record of a log entry, and stores it.

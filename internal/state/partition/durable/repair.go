@@ -70,7 +70,7 @@ func WouldRepair(view kv.View, group messages.GroupID, now int64, m *messages.Re
 }
 
 func (r *repair) reply() *messages.Reply {
-	return &messages.Reply{Result: &messages.Reply_Call{Call: &messages.CallReply{Repair: r.RepairedCall, Unresolved: r.unresolved}}}
+	return &messages.Reply{Result: &messages.Reply_Call{Call: &messages.CallReply{Repair: r.RepairedCall, Unresolved: r.unresolved, Repeated: r.repeated}}}
 }
 
 func planRepair(ctx *apply.Context, m *messages.RepairCall) (*repair, *messages.Error) {

@@ -43,7 +43,9 @@ func Rewind(ctx *apply.Context, m *messages.RewindCall) (*messages.Reply, *messa
 	case !rec.Kind.Durable():
 		return nil, messages.Errorf(messages.Invalid, opRewind, subject, "only a call of a durable function can be rewound")
 	case begun && h.Rewind.Key == m.Key:
-		return ctx.Unchanged(planReply(h.Rewind.Cut, false)), nil
+		reply := planReply(h.Rewind.Cut, false)
+		reply.GetCall().Repeated = true
+		return ctx.Unchanged(reply), nil
 	case !begun || h.Over || h.Pin == "" || rec.Attempt == 0:
 		return ctx.Unchanged(planReply(journal.Cut{}, true)), nil
 	case h.Upgrading && h.Rewind.From != m.From:
