@@ -163,13 +163,14 @@ func (r *readBench) countActivations() float64 {
 	return float64(r.activations.Load())
 }
 
-// writerP99 returns the 99th percentile of a writer's latency, while others read its actor without a pause.
-func (r *readBench) writerP99(readers int) float64 {
+// writerP99 returns the 99th percentile of the latency of writes to actor 0, while others read an actor
+// without a pause.
+func (r *readBench) writerP99(readers int, id string) float64 {
 	var done atomic.Bool
-	latencies := make([]time.Duration, operations/10)
+	latencies := make([]time.Duration, operations)
 	concurrently(readers+1, readers+1, func(caller int) {
 		for caller < readers && !done.Load() {
-			readActor(r.Client, "0")
+			readActor(r.Client, id)
 		}
 		for i := 0; caller == readers && i < len(latencies); i++ {
 			start := time.Now()
@@ -248,9 +249,25 @@ func BenchmarkReads(b *testing.B) {
 				}
 			}
 		}
-		add("writer-p99-ratio", r.writerP99(8)/r.writerP99(0))
 	}
 	b.ReportMetric(r.countActivations(), "activations")
+	reportMedians(b, rounds)
+}
+
+// BenchmarkWriterBesideReaders compares a writer's p99 beside eight readers with its p99 alone. Readers
+// of another actor compete only for the node, so they show how much of the delay is not due to turns.
+func BenchmarkWriterBesideReaders(b *testing.B) {
+	r, rounds := newReadBench(b), map[string][]float64{}
+	for b.Loop() {
+		alone := r.writerP99(0, "")
+		for unit, id := range map[string]string{"same-actor-ratio": "0", "other-actor-ratio": "1"} {
+			rounds[unit] = append(rounds[unit], r.writerP99(8, id)/alone)
+		}
+	}
+	reportMedians(b, rounds)
+}
+
+func reportMedians(b *testing.B, rounds map[string][]float64) {
 	for unit, values := range rounds {
 		slices.Sort(values)
 		b.ReportMetric(values[len(values)/2], unit)
