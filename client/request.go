@@ -24,13 +24,27 @@ func Ask[Service, Request, Answer any](ctx context.Context, c *Client,
 	if err != nil {
 		return nil, err
 	}
-	return do(ctx, c, func(ctx context.Context, to *lane) (*Answer, error) {
-		for _, service := range []any{to.tasks, to.objects, to.whole, to.access, to.flows, to.compose, to.tables, to.mailboxes, to.limits, to.actors, to.journals, to.generators, to.recordings, to.metrics} {
+	response, err := c.withServices(ctx, func(ctx context.Context, services []any) (any, error) {
+		for _, service := range services {
 			if s, ok := service.(Service); ok {
 				return answer(method(s, ctx, connect.NewRequest(m)))
 			}
 		}
 		return nil, messages.Errorf(messages.Invalid, "ask", fmt.Sprintf("%T", method), "not an API method; pass a method expression such as messagesconnect.TasksClient.Result")
+	})
+	if err != nil {
+		return nil, err
+	}
+	return response.(*Answer), nil
+}
+
+// withServices is like do, but hides the type lane from Ask. Otherwise each package that calls Ask would
+// compile the generic methods of all services again.
+//
+//go:noinline
+func (c *Client) withServices(ctx context.Context, try func(ctx context.Context, services []any) (any, error)) (any, error) {
+	return do(ctx, c, func(ctx context.Context, to *lane) (any, error) {
+		return try(ctx, []any{to.tasks, to.objects, to.whole, to.access, to.flows, to.compose, to.tables, to.mailboxes, to.limits, to.actors, to.journals, to.generators, to.recordings, to.metrics})
 	})
 }
 
