@@ -1,5 +1,6 @@
 // Package applycost benchmarks a partition's apply loop over Pebble, with its log in memory. To compare
-// releases, copy the folder into each checkout, and run this in turns:
+// releases, copy the folder into each checkout, and compile it there with go test -c. Run both programs
+// concurrently on one CPU, so that a change of the machine's speed affects both:
 //
-//	go test ./cmd/bench/applycost -run '^$' -bench . -benchtime 8192x
+//	taskset -c 0 ./applycost.test -test.run '^$' -test.bench Apply/three-steps -test.benchtime 8192x
 package applycost
