@@ -101,6 +101,11 @@ func (w *stepsWorld) run(want string) (call *messages.Call) {
 }
 
 func TestStepAndTurnShareACommand(t *testing.T) {
+	resultsOf := func(size int) func(*stepsWorld) {
+		return func(w *stepsWorld) {
+			w.finish = func(_ Work, d *Done) { d.Result = []byte(`"` + strings.Repeat("x", size-2) + `"`) }
+		}
+	}
 	for name, test := range map[string]struct {
 		prepare  func(*stepsWorld)
 		commands int
@@ -116,12 +121,11 @@ func TestStepAndTurnShareACommand(t *testing.T) {
 			w.agents[stepsNode].outcomes.to(1).commit.Store(int64(maxCommit))
 			w.real.distance = 300 * time.Millisecond
 		}, 7},
-		"slow steps":   {func(w *stepsWorld) { w.step = "1100ms" }, 7},
-		"failed steps": {func(w *stepsWorld) { w.step = "raise" }, 7},
-		"large results": {func(w *stepsWorld) {
-			w.finish = func(_ Work, d *Done) { d.Result = []byte(`"` + strings.Repeat("x", maxClaimedBytes) + `"`) }
-		}, 7},
-		"items": {func(w *stepsWorld) { w.step, w.workers[stepsNode].frame = "yield", &Append{Item: []byte("1")} }, 7},
+		"slow steps":           {func(w *stepsWorld) { w.step = "1100ms" }, 7},
+		"failed steps":         {func(w *stepsWorld) { w.step = "raise" }, 7},
+		"results at the limit": {resultsOf(maxClaimedBytes), 4},
+		"large results":        {resultsOf(maxClaimedBytes + 1), 7},
+		"items":                {func(w *stepsWorld) { w.step, w.workers[stepsNode].frame = "yield", &Append{Item: []byte("1")} }, 7},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inStepsWorld(t, func(t *testing.T, w *stepsWorld) {

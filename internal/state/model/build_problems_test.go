@@ -1,6 +1,7 @@
 package model
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -32,5 +33,24 @@ func TestSlotsLeaveANodeThatCannotBuild(t *testing.T) {
 	w.do(&messages.NodeDown{Node: "node-a", Boot: 1})
 	if got := BuildProblems(w.state); len(got) != 1 || got[0].Node != "b" || got[0].Message != "no index" {
 		t.Errorf("got the problems %v, want only that of b", got)
+	}
+}
+
+func TestOnlyNewsOfAFailedBuildCausesARebalance(t *testing.T) {
+	// Slots avoid a failed build only if the code has run, so the later of the two reports moves them.
+	for script, want := range map[string]string{"fails fails runs runs": "+-+-", "runs runs fails fails runs": "--+--"} {
+		w, got := largeNetwork(t, messages.LevelStoredCode), ""
+		for event := range strings.FieldsSeq(script) {
+			if event == "runs" {
+				w.reports("n1", "full", Running, 2, "")
+			} else {
+				w.do(&messages.Report{Node: "node-n0", Boot: 1, BuildProblems: []*messages.BuildProblem{{Processor: w.processor("full").Id, Failed: true}}})
+			}
+			got += map[bool]string{false: "-", true: "+"}[RebalanceDue(w.state)]
+			w.do(&messages.Rebalance{})
+		}
+		if got != want {
+			t.Errorf("%s: a rebalance is due after the reports %s, want %s", script, got, want)
+		}
 	}
 }

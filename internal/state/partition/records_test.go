@@ -65,6 +65,11 @@ func TestUnusedFieldsAreNotStored(t *testing.T) {
 		"maps":      {func(tx kv.Tx, n uint64) { (&actor.Class{HasMaps: n > 0}).Save(tx) }, 2},
 		"rescan":    {func(tx kv.Tx, n uint64) { index(tx, actor.Index{Rescanning: n > 0}) }, 12},
 		"offer":     {func(tx kv.Tx, n uint64) { (&keyed.Key{Limited: keyed.LimitOffer{Calls: n}}).Save(tx) }, 6},
+		"readers": {func(tx kv.Tx, n uint64) { // only a class with a load time uses them
+			c := &actor.Class{LoadTime: int64(n)}
+			c.AddReader(1, 7)
+			c.Save(tx)
+		}, 2 + 8},
 		"rewind": {func(tx kv.Tx, n uint64) {
 			(&journal.Head{Crossed: true, Rewind: journal.Rewind{Count: uint32(n)}}).Save(tx)
 		}, 9},

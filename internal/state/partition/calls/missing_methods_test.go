@@ -77,6 +77,13 @@ func TestCallsOfAMissingMethodStallInOrder(t *testing.T) {
 		equal(t, why.Text, strings.Contains(why.Text, reason), true)
 		w.WantStarted(retryStalled(w, "0"))
 
+		busy := w.One(w.Invoke("add", "bob", "busy"), "bob")
+		equal(t, "mailbox of a running call", w.Actor("bob").Mailbox.Stalled, "")
+		w.WantStarted(w.Invoke("sweep", "bob", "next"))
+		equal(t, "mailbox with a stalled call after the running one", w.Actor("bob").Mailbox.Stalled, reason)
+		w.Do(&messages.Resolution{Call: ID("next").Bytes()})
+		w.Ok(busy)
+
 		w.WantStarted(Starts(w.Do(&messages.Resolution{Call: ID("2").Bytes()})))
 		w.Ok(w.One(Starts(w.Do(&messages.Resolution{Call: ID("0").Bytes()})), "ada"))
 		equal(t, "error", w.Is("2", IsFailed).Error.Type, messages.FailureNoMethod)

@@ -42,6 +42,8 @@ func TestListsCanSkipStepsAndOtherChildren(t *testing.T) {
 		{"roots", &messages.ListCallsRequest{Roots: true, Rows: 1}, "[A F]"},
 		{"oldest roots", &messages.ListCallsRequest{Roots: true, Ascend: true}, "[F A]"},
 		{"a reader who cannot see the parent", &messages.ListCallsRequest{Roots: true, Sight: &messages.Sight{Sockets: []string{"B"}}}, "[B]"},
+		{"all calls of a reader", &messages.ListCallsRequest{Sight: &messages.Sight{Sockets: []string{"F"}}}, "[F/steps F]"},
+		{"no steps of a reader", &messages.ListCallsRequest{NoSteps: true, Sight: &messages.Sight{Sockets: []string{"F"}}}, "[F]"},
 	} {
 		got, _ := w.listAll(test.q)
 		want(t, test.name, got, test.want)

@@ -66,6 +66,24 @@ func TestWithdrawnCommitGivesWayToWaitingCalls(t *testing.T) {
 	}
 }
 
+func TestCallThatHasAFreeSlotInterruptsNothing(t *testing.T) {
+	w := rolloutWorld(t)
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelDiskHold})
+	w.route(10, 50)
+	canary, old := runs("a")
+	w.One(w.Send("A", canary), canary)
+	w.route(11, 0)
+	w.Grant("a/1", "s", 1)
+	w.Send("A", old)
+	w.Do(&messages.SetDiskHold{On: true}) // the call stays queued even if a slot is free
+	w.Grant("a/1", "s", 2)
+	want(t, "interruptions while a slot is free", w.interruptionsAfter(60), 0)
+	w.Do(&messages.SetDiskHold{})
+	w.wantCommit(w.leased(ID(old)), "c1")
+	w.Send("A", "b")
+	want(t, "interruptions once it is taken", w.interruptionsAfter(5), 1)
+}
+
 func TestOnlyARollbackInterruptsTheReplacedCommit(t *testing.T) {
 	for rolledBack, interruptions := range map[bool]int{false: 0, true: 1} {
 		w := rolloutWorld(t)
