@@ -157,6 +157,9 @@ func (s *failingShop) request(r *failtest.Run, line string) (status int, body st
 	if strings.Contains(path, "total") { // the read-only method
 		request.Header.Set("Prefer", "read")
 	}
+	if strings.Contains(body, "jsonrpc") { // an MCP client
+		request.Header.Set("Accept", "application/json, text/event-stream")
+	}
 	s.handler.ServeHTTP(w, request)
 	s.Workers.Wait()
 	return w.Code, w.Body.String()

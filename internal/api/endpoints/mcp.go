@@ -44,7 +44,10 @@ func (s *Service) serveMCP(w http.ResponseWriter, r *http.Request, e *endpoint) 
 		SetCacheable: func(_ context.Context, _ mcp.Request, c *mcp.Cacheable) { c.CacheScope = "private" },
 	})
 	tools := &toolbox{service: s, request: r, endpoint: e}
-	tools.addTo(server)
+	if err := tools.addTo(server); err != nil {
+		refuse(w, http.StatusServiceUnavailable, "unavailable", "cannot check the permissions for the tools: "+err.Error())
+		return
+	}
 	tools.trackSession(w)
 	mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, &mcp.StreamableHTTPOptions{
 		Stateless:           true,
@@ -65,12 +68,19 @@ type toolbox struct {
 // notInToolName matches the characters that model providers reject in the name of a tool.
 var notInToolName = regexp.MustCompile(`[^A-Za-z0-9_-]`)
 
-func (t *toolbox) addTo(server *mcp.Server) {
+// addTo adds the tools that the caller may use. It returns an error if a permission check fails.
+func (t *toolbox) addTo(server *mcp.Server) error {
 	taken, empty := map[string]bool{resultTool: true, cancelTool: true}, true
 	for _, f := range t.endpoint.functions {
 		name := notInToolName.ReplaceAllString(f.name, "-")
-		if taken[name] || slices.ContainsFunc(f.parameters, requiresFile) ||
-			!t.service.guard.May(t.request.Context(), messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: f.socket}) {
+		if taken[name] || slices.ContainsFunc(f.parameters, requiresFile) {
+			continue
+		}
+		allowed, err := t.service.guard.Permits(t.request.Context(), messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: f.socket})
+		if err != nil {
+			return err
+		}
+		if !allowed {
 			continue
 		}
 		taken[name], empty = true, false
@@ -83,7 +93,7 @@ func (t *toolbox) addTo(server *mcp.Server) {
 		})
 	}
 	if empty {
-		return
+		return nil
 	}
 	call := object{"type": "object", "required": []string{"call"}, "additionalProperties": false,
 		"properties": object{"call": object{"type": "string", "description": "The ID of the call."}}}
@@ -91,6 +101,7 @@ func (t *toolbox) addTo(server *mcp.Server) {
 		Description: "Waits for the result of a call that another tool reported as not completed. It can be used repeatedly."}, t.onCall(t.await))
 	server.AddTool(&mcp.Tool{Name: cancelTool, InputSchema: call,
 		Description: "Cancels a call that another tool reported as not completed."}, t.onCall(t.cancel))
+	return nil
 }
 
 // toolSchema describes the arguments that a model can pass. It prefers the task's own schema, which
