@@ -166,3 +166,14 @@ func TestAuditRecordsSayWhatWasDone(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// The journal has no commit for an unfinished step, so the API reads it from the step's partition.
+func TestRepairFindsTheCodeOfAStalledStepInAnotherPartition(t *testing.T) {
+	s := newFailingShop(t)
+	s.must(`Objects/Update {"kind": "KIND_SOCKET", "name": "sample.fails", "object": {"socket": {"afterRetries": "stall"}}, "fields": ["socket.after_retries"]}`)
+	id := member(s.must(`Tasks/Submit {"socket": "shop.order"}`), "id")
+	body := s.must(fmt.Sprintf(`Journals/Repair {"ids": [%q], "step": "sample.fails", "code": "2222222", "dryRun": true}`, id))
+	if !strings.Contains(body, "CALL_REPAIR_CURRENT") { // the step ran the commit that proc1 still has
+		t.Errorf("got %s, want CALL_REPAIR_CURRENT", body)
+	}
+}

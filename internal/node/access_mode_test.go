@@ -3,8 +3,10 @@ package node
 import (
 	"testing"
 
+	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func TestFounderSharesTheModelOnlyAfterItHasEnabledAuthentication(t *testing.T) {
@@ -24,5 +26,15 @@ func TestFounderSharesTheModelOnlyAfterItHasEnabledAuthentication(t *testing.T) 
 	}
 	if !shares() {
 		t.Error("the model is not shared after authentication was enabled")
+	}
+}
+
+func TestClosingCheckListsTheVariablesThatFunctionsWouldLose(t *testing.T) {
+	t.Setenv("SHOP_KEY", "key")
+	w := readyWorld(t, 1)
+	w.serve("def hang_once():\n    return ['SHOP_KEY', 'SHOP_UNSET', 'PATH']\n")
+	found, err := client.Ask(t.Context(), w.client, messagesconnect.AccessClient.CheckClosing, &messages.CheckClosingRequest{})
+	if notes := found.GetVariables(); err != nil || len(notes) != 1 || notes[0].Processor != "p" || notes[0].What != "SHOP_KEY" {
+		t.Errorf("got %v and %v, want only SHOP_KEY of processor p", notes, err)
 	}
 }

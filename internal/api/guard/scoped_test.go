@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/fault/failtest"
 	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -26,6 +27,7 @@ type cartModel struct {
 	processor string
 	index     uint64
 	views     int
+	failFrom  int             // if it is not 0, the view with this number and all later views fail
 	missed    []proto.Message // applied when the guard catches up
 }
 
@@ -33,7 +35,11 @@ func (m *cartModel) View(_ context.Context, read func(kv.View, uint64) error) er
 	m.mu.Lock()
 	state := m.state.Clone()
 	m.views++
+	fails := m.failFrom > 0 && m.views >= m.failFrom
 	m.mu.Unlock()
+	if fails {
+		return failtest.Err
+	}
 	return read(state, 0)
 }
 
@@ -158,6 +164,24 @@ func TestACacheIsEmptiedWhenItIsFull(t *testing.T) {
 	for i := range maxCached + 1 {
 		if c.set(i, true); !c.get(i) || c.get(0) != (i < maxCached) {
 			t.Fatalf("after %d keys, the cache has %d", i+1, len(c.values))
+		}
+	}
+}
+
+// The retry hides a single failure, so the reads keep failing here.
+func TestCreatingAScopedTokenReportsALastingReadFailure(t *testing.T) {
+	for reads := 0; ; reads++ {
+		g, m := newCartGuard(t)
+		g.catchUp(t.Context())
+		g.now() // loads the policy
+		m.failFrom = m.views + reads + 1
+		_, err := g.Service().CreateScopedToken(context.WithValue(t.Context(), callerKey{}, &caller{local: true}),
+			connect.NewRequest(&messages.CreateScopedTokenRequest{Class: "shop.Cart", ActorId: "a", Methods: []string{"add"}, Subject: "ada"}))
+		if err == nil && reads > 0 { // the remaining reads only fill a cache
+			return
+		}
+		if !errors.Is(err, failtest.Err) {
+			t.Fatalf("after %d successful reads: got %v, want the failure", reads, err)
 		}
 	}
 }

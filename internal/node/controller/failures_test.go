@@ -111,18 +111,25 @@ func TestFailedPurgeIsNotRecorded(t *testing.T) {
 
 func TestPackerStoresACommitAfterAnyFailure(t *testing.T) {
 	s := replicatest.Start(t)
+	const address = "https://user:password@git.invalid/repo"
 	id := uuid.NewString()
 	s.Do(messages.Meta, &messages.Create{Object: &messages.Object{Id: id, Name: "p", Kind: messages.Kind_KIND_PROCESSOR,
-		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: "file:///repo", Module: "m"}}}})
+		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: address, Module: "m"}}}})
 	commits := 0
 	failtest.Each(t, func(r *failtest.Run) error {
 		commits++
 		key := packKey{id, fmt.Sprintf("%040d", commits)}
 		s.Do(1, &messages.ConfigureProcessor{Processor: id, Name: "p", Commit: key.commit, Status: "running"})
 		p := &Packer{Model: s.Model, CodeStore: &codestore.Store{Model: s.Model, Router: s.Router(r)}, Log: slog.New(slog.DiscardHandler),
-			Pack: func(context.Context, string, string, bool) ([]byte, error) { return []byte("pack"), r.Check("pack") }}
+			Pack: func(_ context.Context, repository, _ string, _ bool) ([]byte, error) {
+				if repository != address {
+					t.Errorf("the packer reads %s, want %s", repository, address)
+				}
+				return []byte("pack"), r.Check("pack")
+			}}
 		storeAndRead := func() error {
-			if err := p.store(t.Context(), 1, key, "file:///repo"); err != nil {
+			// A partition stores a reference to the processor instead of the credentials.
+			if err := p.store(t.Context(), 1, key, "https://of-processor:"+id+"@git.invalid/repo"); err != nil {
 				return err
 			}
 			stored, err := p.CodeStore.StoredCode(t.Context(), &messages.CodeRequest{Packages: []byte("a==1"), Query: &messages.CodeQuery{Processor: id, Commit: key.commit, Pack: true}})

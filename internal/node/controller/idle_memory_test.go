@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 )
 
 func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
@@ -26,5 +27,17 @@ func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: released after intervals %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestMemoryReleaserRunsOnlyIfTheNodeOwnsItsProcess(t *testing.T) {
+	for _, owns := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			running := true
+			go func() { (&MemoryReleaser{OwnsProcess: owns}).Run(t.Context()); running = false }()
+			if synctest.Wait(); running != owns {
+				t.Errorf("OwnsProcess is %t, but running is %t", owns, running)
+			}
+		})
 	}
 }

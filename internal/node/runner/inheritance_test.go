@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -46,13 +48,18 @@ func TestNewCommitsReceiveTheInterpreterVariablesThatWorkerEnvNames(t *testing.T
 	t.Setenv("PYTHONPATH", "node")
 	t.Setenv("NODE_OPTIONS", "node")
 	t.Setenv("FLOW_KEY", "node")
-	w := Workers{named: namedVariables(config.Config{WorkerEnv: []string{" PYTHONPATH", "NODE_*", "FLOW_KEY"}})}
+	c := config.Config{Watchdog: []string{"false", "watchdog"}, WorkerEnv: []string{" PYTHONPATH", "NODE_*", "FLOW_KEY"}}
+	opened, err := Open(c, &host.Place{Path: t.TempDir()}, model.IsolationNone, nil, struct{ BuildInputs }{}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer opened.Close()
 	for want, env := range map[string]messages.Environment{
 		"[PYTHONPATH=node PYTHONPATH=own]": {EarlySecrets: true, Env: []string{"PYTHONPATH=own"}},
 		"[A=old]":                          {Env: []string{"A=old"}},
 		"[A=container]":                    {EarlySecrets: true, Env: []string{"A=container"}, Container: &messages.Container{}},
 	} {
-		if _, err := w.equip(t.Context(), &env); err != nil || fmt.Sprint(env.Env) != want {
+		if _, err := opened.Workers.equip(t.Context(), &env); err != nil || fmt.Sprint(env.Env) != want {
 			t.Errorf("got %v and %v, want %s", env.Env, err, want)
 		}
 	}
