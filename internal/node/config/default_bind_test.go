@@ -25,6 +25,7 @@ func TestInvitedNodeBindsRoutableAddress(t *testing.T) {
 		"by this machine":      {Config{Join: invite("127.0.0.1:7460")}, "127.0.0.1"},
 		"by another":           {Config{Join: invite("10.0.0.1:7460")}, "10.0.0.2"},
 		"no way to the first":  {Config{Join: invite("10.9.0.1:7460 10.0.0.1:7460")}, "10.0.0.2"},
+		"the first is local":   {Config{Join: invite("127.0.0.1:7460 10.0.0.1:7460")}, "10.0.0.2"},
 		"plain HTTP stays off": {Config{Join: invite("10.0.0.1:7460"), Insecure: true}, "127.0.0.1"},
 	} {
 		if got := c.config.defaultBind(func(address string) string { return routes[address] }); got != c.want {

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/fstest"
 
@@ -13,6 +16,7 @@ import (
 func TestCPUsDefaultToTheQuota(t *testing.T) {
 	for want, files := range map[int]map[string]string{
 		8: {"cpu.max": "max 100000", "cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"},
+		7: {"cpu.max": "0 100000", "slice/cpu.max": "100000 0", "slice/unit/cpu.max": "700000 100000"},
 		1: {"cpu.max": "25000 100000\n"},
 		2: {"cpu/cpu.cfs_quota_us": "150000\n", "cpu/cpu.cfs_period_us": "100000\n"},
 		3: {"slice/cpu.max": "300000 100000", "slice/unit/cpu.max": "1600000 100000"},
@@ -48,6 +52,9 @@ func TestExternalNodeNamesTheMissingSetting(t *testing.T) {
 	if _, _, err := c.AsExternal(t.Context(), ExternalOptions{}); err == nil || !strings.HasPrefix(err.Error(), "TMPDIR") {
 		t.Errorf("got %v", err)
 	}
+	if _, _, err := c.AsLibrary(new(Library), ExternalOptions{Token: token}, make([]byte, 32)); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
+		t.Errorf("a library: got %v", err)
+	}
 }
 
 func TestExternalNodeRemovesOnlyAbandonedDirectories(t *testing.T) {
@@ -64,6 +71,25 @@ func TestExternalNodeRemovesOnlyAbandonedDirectories(t *testing.T) {
 	left, _ := os.ReadDir(os.TempDir())
 	if _, err := os.Stat(abandoned); err == nil || len(left) != 2 {
 		t.Errorf("TMPDIR has %v", left)
+	}
+	other, starting, link := filepath.Join(os.TempDir(), "other"), filepath.Join(os.TempDir(), temporaryPrefix+"starting"), filepath.Join(os.TempDir(), temporaryPrefix+"link")
+	os.MkdirAll(filepath.Join(other, lockedMarker), 0o700)
+	os.Mkdir(starting, 0o700)
+	os.Symlink(other, link)
+	own, remove, err := temporaryDirectory()
+	if err != nil {
+		t.Fatal(err)
+	}
+	same, _ := lockDirectory(own)
+	defer same.Close()
+	remove()
+	if err := syscall.Flock(int(same.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		t.Errorf("the removed directory is still locked: %v", err)
+	}
+	for _, path := range []string{other, starting, link} {
+		if _, err := os.Lstat(path); err != nil {
+			t.Error(err)
+		}
 	}
 }
 
@@ -100,5 +126,46 @@ func TestOnlyTheTablesConcurrencyIsPartOfTheVersion(t *testing.T) {
 	}
 	if _, err := find("", ExternalOptions{CeleryFlag: "--without-mingle"}); err == nil || !strings.Contains(err.Error(), "requires a Celery application") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAppDeterminesTheNameAndTheValidFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("TMPDIR", t.TempDir())
+	t.Setenv("XDG_RUNTIME_DIR", "")
+	os.WriteFile("shop.py", nil, 0o600)
+	queues := []string{"queues=mail"}
+	for _, c := range []struct {
+		table   string
+		options ExternalOptions
+		want    string // the processor, whether that is a default, and the options; or the error
+	}{
+		{"app = 'shop'", ExternalOptions{}, "shop true []"},
+		{"app = 'shop'\nname = 'store'", ExternalOptions{}, "store false []"},
+		{"app = 'shop'", ExternalOptions{Processor: "given"}, "given false []"},
+		{"app = 'shop'", ExternalOptions{AppOptions: queues}, "--queues and --beat require"},
+		{"app = 'shop'", ExternalOptions{App: messages.AppCelery, Target: "shop", AppOptions: queues, CeleryFlag: "--pool"}, "shop true [queues=mail]"},
+		{"", ExternalOptions{}, "names an app"},
+	} {
+		os.WriteFile("pyproject.toml", []byte("[tool.elasticcode]\n"+c.table), 0o600)
+		flags := Config{Join: []string{"server:2"}, Logger: slog.New(slog.DiscardHandler)}
+		if c.options.Processor == "" {
+			c.options.Token = strings.Repeat("t", messages.MinJoinToken)
+		}
+		found, cleanup, err := flags.AsExternal(t.Context(), c.options)
+		got := fmt.Sprint(err)
+		if err == nil {
+			cleanup()
+			got = fmt.Sprintln(found.External.Processor, found.External.DefaultName, found.Installed.Environment.AppOptions)
+		}
+		if !strings.Contains(got, c.want) || found.Runtime != "" {
+			t.Errorf("got %s and --runtime %q, want %s", got, found.Runtime, c.want)
+		}
+	}
+	removed := t.TempDir()
+	t.Chdir(removed)
+	os.Remove(removed)
+	if err := new(Config).findApp(t.Context(), ExternalOptions{}); !strings.Contains(fmt.Sprint(err), "cannot read the working directory") {
+		t.Errorf("in a removed directory: %v", err)
 	}
 }

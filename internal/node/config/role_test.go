@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/cluster/trust"
@@ -20,6 +22,16 @@ func TestDataDirectoryCannotChangeBetweenServerAndWorker(t *testing.T) {
 		}
 		if err := (Config{Role: role}).CheckDirectoryRole(dir); err == nil {
 			t.Errorf("role %q accepts a directory with %s", role, file)
+		}
+	}
+}
+
+func TestJoinTokenFileMustContainOneToken(t *testing.T) {
+	c := Config{JoinToken: filepath.Join(t.TempDir(), "token")}
+	for size, want := range map[int]error{messages.MinJoinToken - 1: messages.Invalid, messages.MinJoinToken: nil, messages.MaxJoinToken: nil, messages.MaxJoinToken + 1: messages.Invalid} {
+		os.WriteFile(c.JoinToken, []byte(strings.Repeat("t", size)+"\n"), 0o600)
+		if token, err := c.ReadJoinToken(); !errors.Is(err, want) || token.IsZero() != (want != nil) {
+			t.Errorf("%d bytes: got %v", size, err)
 		}
 	}
 }

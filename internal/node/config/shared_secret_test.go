@@ -59,24 +59,29 @@ func TestTheSecretThatOpensTheDataWins(t *testing.T) {
 		fresh, withData                  bool
 		want                             string // in the directory, and in the shared file
 	}{
-		"an open network":                      {want: "--"},
-		"a new node":                           {shared: "a", fresh: true, want: "aa"},
-		"a node that never joined":             {own: "b", shared: "a", fresh: true, want: "aa"},
-		"an upgrade":                           {shared: "a", used: "a", want: "aa"},
-		"an upgrade with --data":               {shared: "a", used: "a", withData: true, want: "aa"},
-		"--data below an unrelated secret":     {shared: "b", used: "a", withData: true, want: "-b"},
-		"a move to a new machine":              {own: "a", used: "a", want: "aa"},
-		"a move beside another network":        {own: "a", shared: "b", used: "a", sibling: "b", want: "ab"},
-		"a recovered directory":                {own: "a", shared: "b", want: "ab"},
-		"a damaged shared file":                {own: "a", shared: "empty", used: "a", want: "aa"},
-		"a damaged copy":                       {own: "empty", shared: "a", used: "a", want: "aa"},
-		"a rotation by an earlier release":     {own: "a", shared: "b", used: "b", want: "bb"},
-		"a rotation while the node was down":   {own: "a", shared: "b", used: "a", sibling: "b", former: "node-2", want: "bb"},
-		"a shared file from before a rotation": {own: "b", shared: "a", used: "b", sibling: "a", former: "node-1", want: "ba"},
-		"a switch, on the first node":          {own: "a", used: "a", flag: "b", want: "bb"},
-		"a switch, on the second node":         {own: "a", shared: "b", used: "a", flag: "b", want: "bb"},
-		"a wrong flag":                         {own: "a", shared: "a", used: "a", flag: "b", want: "aa"},
-		"a flag from before a rotation":        {own: "b", used: "b", flag: "a", former: "node-1", want: "bb"},
+		"an open network":                       {want: "--"},
+		"a new node":                            {shared: "a", fresh: true, want: "aa"},
+		"a node that never joined":              {own: "b", shared: "a", fresh: true, want: "aa"},
+		"an open network beside a damaged file": {shared: "empty", want: "--"},
+		"a new open network":                    {fresh: true, want: "--"},
+		"a new node without a shared file":      {own: "a", fresh: true, want: "aa"},
+		"a new node and a damaged shared file":  {own: "a", shared: "empty", fresh: true, want: "aa"},
+		"a rotation to a third secret":          {own: "a", shared: "b", used: "a", former: "node-2", want: "ab"},
+		"an upgrade":                            {shared: "a", used: "a", want: "aa"},
+		"an upgrade with --data":                {shared: "a", used: "a", withData: true, want: "aa"},
+		"--data below an unrelated secret":      {shared: "b", used: "a", withData: true, want: "-b"},
+		"a move to a new machine":               {own: "a", used: "a", want: "aa"},
+		"a move beside another network":         {own: "a", shared: "b", used: "a", sibling: "b", want: "ab"},
+		"a recovered directory":                 {own: "a", shared: "b", want: "ab"},
+		"a damaged shared file":                 {own: "a", shared: "empty", used: "a", want: "aa"},
+		"a damaged copy":                        {own: "empty", shared: "a", used: "a", want: "aa"},
+		"a rotation by an earlier release":      {own: "a", shared: "b", used: "b", want: "bb"},
+		"a rotation while the node was down":    {own: "a", shared: "b", used: "a", sibling: "b", former: "node-2", want: "bb"},
+		"a shared file from before a rotation":  {own: "b", shared: "a", used: "b", sibling: "a", former: "node-1", want: "ba"},
+		"a switch, on the first node":           {own: "a", used: "a", flag: "b", want: "bb"},
+		"a switch, on the second node":          {own: "a", shared: "b", used: "a", flag: "b", want: "bb"},
+		"a wrong flag":                          {own: "a", shared: "a", used: "a", flag: "b", want: "aa"},
+		"a flag from before a rotation":         {own: "b", used: "b", flag: "a", former: "node-1", want: "bb"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := secretHome{t, t.TempDir(), map[string]*trust.Secret{"a": trust.NewSecret(), "b": trust.NewSecret()}}
@@ -115,6 +120,29 @@ func TestARotationSparesAnotherNetworksSecret(t *testing.T) {
 		h.must(Config{}.SecretFiles(data).Replace(h.secrets["c"]))
 		if got := h.read("node-1/network-secret") + h.read("network-secret"); got != "c"+want {
 			t.Errorf("with %q in the shared file, the files have %s, want c%s", shared, got, want)
+		}
+	}
+}
+
+func TestSecretIsReplacedOnlyIfThatIsNecessaryAndSafe(t *testing.T) {
+	for name, c := range map[string]struct {
+		files map[string]string
+		fails bool
+	}{
+		"equal files":                  {map[string]string{"node-1/network-secret": "a", "network-secret": "a"}, false},
+		"a damaged shared file":        {map[string]string{"network-secret": "empty"}, true},
+		"a copy that cannot be stored": {map[string]string{"node-1/network-secret/file": "a", "network-secret": "a"}, true},
+		"a key that cannot be stored":  {map[string]string{"node-1/network-secret": "a", "node-1/authority.pem": "a", "node-1/" + trust.KeysFile + "/file": "a", "network-secret": "b"}, true},
+	} {
+		h := secretHome{t, t.TempDir(), map[string]*trust.Secret{"a": trust.NewSecret(), "b": trust.NewSecret()}}
+		for file, secret := range c.files {
+			h.write(file, secret)
+		}
+		own := filepath.Join(h.dir, "node-1", trust.SecretFile)
+		before, _ := os.Stat(own)
+		err := Config{}.SyncSecret(filepath.Dir(own), "")
+		if after, _ := os.Stat(own); (err != nil) != c.fails || after != nil && !os.SameFile(before, after) {
+			t.Errorf("%s: got %v, and the directory has the secret %s", name, err, h.read("node-1/network-secret"))
 		}
 	}
 }

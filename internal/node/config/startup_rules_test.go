@@ -107,3 +107,41 @@ func TestDefaultsDependOnTheRole(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagsThatExposeANodeAreRefused(t *testing.T) {
+	const exposed = "192.0.2.9"
+	join := []string{"server:2"}
+	for _, c := range []struct {
+		flags Config
+		want  string
+	}{
+		{Config{Bind: exposed}, "<nil>"}, // a new network requires authentication
+		{Config{Bind: exposed, Access: model.Open}, "--bind"},
+		{Config{Bind: exposed, Access: model.Open, Insecure: true}, "<nil>"},
+		{Config{Bind: exposed, Join: join}, "--bind"},
+		{Config{Bind: exposed, Join: join, Expect: 3}, "--bind"},
+		{Config{Bind: exposed, Join: join, Expect: 3, Access: model.Closed}, "<nil>"},
+		{Config{Bind: "::1", Access: model.Open}, "<nil>"},
+		{Config{Bind: "::1", Pprof: "localhost:6060"}, "<nil>"},
+		{Config{Bind: "::1", Pprof: "localhost"}, "--pprof"},
+		{Config{Bind: "::1", Pprof: exposed + ":6060"}, "--pprof"},
+		{Config{Bind: "::1", TestClock: true}, "<nil>"},
+		{Config{Bind: "::1", TestClock: true, Role: messages.RoleServer}, "--test-clock"},
+		{Config{Bind: "::1", TestClock: true, Join: join}, "--test-clock"},
+		{Config{Bind: exposed, TestClock: true}, "--test-clock"},
+	} {
+		c.flags.Data = t.TempDir()
+		if _, err := c.flags.WithDefaults(); !strings.HasPrefix(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: got %v, want %s", c.flags, err, c.want)
+		}
+	}
+}
+
+func TestOnlyLoopbackNamesAreInterchangeable(t *testing.T) {
+	for pair, want := range map[[2]string]bool{{"localhost:2", "127.0.0.1:2"}: true, {"host:2", "host:2"}: true, {"host:2", "host:3"}: false,
+		{"localhost:2", "host:2"}: false, {"host:2", "localhost:2"}: false, {"malformed", ":"}: false, {":", "malformed"}: false} {
+		if got := (Config{Join: pair[:1]}).JoinsNeighbour(pair[1]); got != want {
+			t.Errorf("--join %s names %s: %t", pair[0], pair[1], got)
+		}
+	}
+}

@@ -128,9 +128,12 @@ func TestKnockReachesAParkedServerThatRequiresTLS(t *testing.T) {
 }
 
 func TestEarlierReleasesAreNotForeign(t *testing.T) {
-	k := newKnocker(t, httptest.NewServer(healthy), Target{Member: true, Name: "a"}, nil)
-	if k.Knock(t.Context(), true); len(k.Foreign()) > 0 {
-		t.Errorf("found %v", k.Foreign())
+	hangsUp := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	for _, handler := range []http.Handler{healthy, hangsUp} {
+		k := newKnocker(t, httptest.NewServer(handler), Target{Member: true, Name: "a"}, nil)
+		if k.Knock(t.Context(), true); len(k.Foreign()) > 0 {
+			t.Errorf("found %v", k.Foreign())
+		}
 	}
 }
 
@@ -166,7 +169,7 @@ func TestTargetsAreTheAddressesWithoutALiveMember(t *testing.T) {
 	}
 	founder := member("founder", "unnamed:7462", true)
 	founder.NetworkID = ""
-	got := Targets("old", []string{"up:7462", "down:7462", "moved:7462", "unnamed:7462"}, []string{"self:7462", "down:7462", "deleted:7462", "malformed"},
+	got := Targets("old", []string{"up:7462", "down:7462", "moved:7462", "unnamed:7462"}, []string{"self:7462", "down:7462", "deleted:7462", "malformed", "low:2"},
 		[]gossip.Member{founder, member("self", "self:7462", true), member("up", "up:7462", true), member("down", "down:7462", false), member("moved", "new:7462", true)},
 		func() []*messages.Object {
 			return []*messages.Object{server("down", "down:7462"), server("moved", "moved:7462"), server("deleted", "deleted:7462")}

@@ -48,7 +48,9 @@ func TestNewCommitsReceiveTheInterpreterVariablesThatWorkerEnvNames(t *testing.T
 	t.Setenv("PYTHONPATH", "node")
 	t.Setenv("NODE_OPTIONS", "node")
 	t.Setenv("FLOW_KEY", "node")
-	c := config.Config{Watchdog: []string{"false", "watchdog"}, WorkerEnv: []string{" PYTHONPATH", "NODE_*", "FLOW_KEY"}}
+	t.Setenv("PYTHONHOME", "")
+	os.Unsetenv("PYTHONHOME")
+	c := config.Config{Watchdog: []string{"false", "watchdog"}, WorkerEnv: []string{" PYTHONPATH", "NODE_*", "FLOW_KEY", "PYTHONHOME"}}
 	opened, err := Open(c, &host.Place{Path: t.TempDir()}, model.IsolationNone, nil, struct{ BuildInputs }{}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
 )
 
 // TestMissingIsolationIsLogged uses a helper program that always fails, as the real one does where
@@ -25,5 +26,16 @@ func TestMissingIsolationIsLogged(t *testing.T) {
 	}
 	if got := isolatesWithoutRoot(c, p, logger); got != model.IsolationUnable || !strings.Contains(log.String(), "level=WARN") || !strings.Contains(log.String(), "network secret") {
 		t.Errorf("closed network: isolation %q, log %q", got, log.String())
+	}
+}
+
+func TestFilesAreHiddenOnlyIfTheHelperCanHideThem(t *testing.T) {
+	for status, works := range map[string]bool{"exit 2": true, "exit 1": false} { // the real helper exits with 2 once it is in its namespaces
+		c := config.Config{Role: messages.RoleWorker, Isolation: model.IsolationSpace, Watchdog: []string{"sh", "-c", status, "watchdog"}}
+		p, log := &host.Place{Path: t.TempDir(), Secured: true}, slog.New(slog.DiscardHandler)
+		requested, err := Isolation(c, p, log)
+		if byDefault := isolatesWithoutRoot(c, p, log); (err == nil) != works || (requested == model.IsolationSpace) != works || (byDefault == model.IsolationSpace) != works {
+			t.Errorf("%s: got %q and %v with the flag, and %q without", status, requested, err, byDefault)
+		}
 	}
 }

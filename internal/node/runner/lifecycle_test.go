@@ -57,6 +57,8 @@ func TestWorkerHoldsItsTokenAndItsCountUntilItExits(t *testing.T) {
 				send(worker.Ready{}, worker.Exited{})
 			}
 			retained := tokens > 0
+			Workers{}.Retain(c.env)()
+			Workers{templates: w.templates}.Retain(c.env)() // a network without authentication has no tokens
 			if release(); retained != (c.env.Concurrency > 0) || tokens != 0 || w.Alive.Load() != 0 {
 				return fmt.Errorf("%s: retained is %t, and %d tokens and %d processes remain", c.want, retained, tokens, w.Alive.Load())
 			}
@@ -77,6 +79,7 @@ func TestAgentReceivesOneCheckedManifest(t *testing.T) {
 	}{
 		{app, false, plain, "<nil> f;"},
 		{app, false, "{", "invalid setting"},
+		{app, false, `{"functions":[{"name":"f"}],"sockets":[{"name":"s","socket":{"function":"f","sharedLimit":"llm"}}]}`, "llm"},
 		{app, true, gosdk.Release + plain, "<nil> f;"},
 		{app, true, plain, "built with the Go SDK of release"},
 		{messages.Environment{SkipManifest: true}, false, plain, "<nil>;"},
@@ -179,5 +182,16 @@ func TestReasonForNotForkingShowsNoSecret(t *testing.T) {
 		if got := w.Unforked(env); !regexp.MustCompile(c.want).MatchString(got) || (Workers{}).Unforked(env) != "" {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestManifestKeepsUndeclaredTasksAndTheLimitsOfOtherModules(t *testing.T) {
+	m, err := readManifest(`{"functions":[{"name":"f"}],"undeclared":{"functions":[{"name":"g"}],"sockets":[{"name":"s"}]}}`, nil)
+	if u := m.GetUndeclared(); err != nil || len(m.Functions) != 1 || len(u.GetFunctions()) != 1 || len(u.GetSockets()) != 1 {
+		t.Errorf("got %v, %v", m, err)
+	}
+	reported := &messages.Function{Name: "f", Settings: []*messages.Setting{{Name: "retries", Value: "3"}, {Name: "limits", Value: "[]"}}}
+	if merged := mergeFunction([]*messages.Function{{Name: "f"}}, reported, false); !reflect.DeepEqual(merged[0].Settings, reported.Settings[1:]) {
+		t.Errorf("got %v", merged)
 	}
 }

@@ -42,3 +42,17 @@ func TestExternalNodeRefusesAnOlderNetwork(t *testing.T) {
 		t.Errorf("while the network starts, got %v", err)
 	}
 }
+
+func TestAdviceForASlowLoadFitsTheApp(t *testing.T) {
+	for app, want := range map[string]string{messages.AppGo: "flow.Main", messages.AppPython: "at import"} {
+		synctest.Test(t, func(t *testing.T) {
+			w, log := printingNode(messages.Environment{})
+			w.config.External.App = app
+			w.onLoad()
+			time.Sleep(slowLoad)
+			if synctest.Wait(); !strings.Contains(log.String(), want) {
+				t.Errorf("%s: the log is %q", app, log)
+			}
+		})
+	}
+}

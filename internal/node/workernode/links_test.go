@@ -5,7 +5,9 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -78,4 +80,18 @@ func TestLinksAreNotCheckedBelowTheirLevelOrForAnotherBoot(t *testing.T) {
 	older.level, restarted.boot = messages.LevelRepair-1, 2
 	older.expect(t, []string{"a"}, linkInterval)
 	restarted.expect(t, []string{"a"}, linkInterval)
+}
+
+func TestCheckerRetriesSoonAndReportsNothingWhileItStops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newLinkedServers()
+		var log strings.Builder
+		s.cut, s.log = []string{"a"}, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		ctx, cancel := context.WithTimeout(t.Context(), linkInterval+2*linkRetryPause+brokenLinkInterval+time.Millisecond)
+		defer cancel()
+		s.run(ctx)
+		if s.check(ctx); s.reports != 2 || strings.Count(log.String(), "\n") != 1 {
+			t.Errorf("want two reports and one warning, got %d and:\n%s", s.reports, &log)
+		}
+	})
 }

@@ -1,6 +1,8 @@
 package selection
 
 import (
+	"encoding/binary"
+	"errors"
 	"slices"
 	"testing"
 
@@ -56,6 +58,28 @@ func TestActorIsIdentifiedByProcessorClassAndID(t *testing.T) {
 		{Key: "2", Socket: "own.name"}: false, {Key: "1", Socket: "shop.User.add", Name: "shop.User.add"}: false} {
 		if a.owns(call) != want {
 			t.Errorf("owns %v: want %t", call, want)
+		}
+	}
+}
+
+func TestMemoryOfASearchIsLimited(t *testing.T) {
+	source, id := new(pagedSource), func(i int) messages.CallID { return messages.DeriveCallID("test", "", uint64(i), 1) }
+	for i := range 10 { // all but the first are unrelated calls of its run
+		source.calls = append(source.calls, &messages.Erasable{Id: id(i).Bytes(), Tracking: id(0).Bytes(), Parents: [][]byte{id(-1).Bytes()}})
+	}
+	s, _ := Parse(kv.NewMap(), "export", &messages.EraseRequest{Ids: []string{id(0).String()}})
+	s.Groups, s.kept = []messages.GroupID{1}, maxRelatives-3
+	// There is one look-up, two pages of the run, and one page without it.
+	if err := s.FindCalls(t.Context(), Snapshots{source}, nil); err != nil || len(s.Calls) != 1 || len(s.relatives[id(-1)]) != 3 || source.count != 4 {
+		t.Errorf("%d calls, %d relatives, %d queries, %v", len(s.Calls), len(s.relatives[id(-1)]), source.count, err)
+	}
+	s.Calls = make(map[messages.CallID]*messages.Erasable, maxSelected+1)
+	for excess, want := range []error{nil, messages.Invalid} {
+		for next := (messages.CallID{}); len(s.Calls) < maxSelected+excess; s.Calls[next] = nil {
+			binary.BigEndian.PutUint32(next[:], uint32(len(s.Calls)))
+		}
+		if err := s.checkSize(); !errors.Is(err, want) {
+			t.Errorf("%d above the limit: %v", excess, err)
 		}
 	}
 }
