@@ -61,13 +61,30 @@ func TestRequestIsResolvedAgainstTheModel(t *testing.T) {
 	if got := FindClass(view, "deleted.Cart").actor("1").selectors(); len(got) != 1 || got[0].GetClass() != "deleted.Cart" {
 		t.Errorf("a class that is no longer deployed has the selectors %v", got)
 	}
+	for _, c := range []struct {
+		actor string
+		calls *messages.ErasablePage
+		found bool
+		want  error
+	}{
+		{"shop.Cart/1", &messages.ErasablePage{}, false, nil},
+		{"shop.Cart/1", &messages.ErasablePage{Actors: []uint32{0}}, true, nil},
+		{"deleted.Cart/1", &messages.ErasablePage{}, false, messages.NotFound},
+		{"deleted.Cart/1", &messages.ErasablePage{Calls: []*messages.Erasable{{Name: "deleted.Cart.add", Key: "1"}}}, true, nil},
+	} {
+		s, _ := Parse(view, "erase", &messages.EraseRequest{Actors: []string{c.actor}})
+		if err := s.FindCalls(t.Context(), Snapshots{fixedPartition{calls: c.calls}}, nil); !errors.Is(err, c.want) || s.Actors[0].Found != c.found {
+			t.Errorf("%s with %v: found %t, %v", c.actor, c.calls, s.Actors[0].Found, err)
+		}
+	}
 }
 
 type fixedPartition struct {
-	page *messages.ActorDataPage
-	err  error
+	page  *messages.ActorDataPage
+	calls *messages.ErasablePage
+	err   error
 }
 
 func (p fixedPartition) Query(context.Context, messages.GroupID, *messages.QueryRequest) (*messages.QueryResponse, error) {
-	return &messages.QueryResponse{ActorData: p.page}, p.err
+	return &messages.QueryResponse{ActorData: p.page, Erasable: p.calls}, p.err
 }
