@@ -119,6 +119,14 @@ func TestProofOfTheSecretLogsInAnAdmin(t *testing.T) {
 	s.answers("", "Access/Login", login("none", ok), 400, "not an admin")
 	first := member(s.answers("", "Access/Login", login("rescue", ok), 200, ""), "token")
 	s.answers(first, "Access/WhoAmI", `{}`, 200, `"roles":["admin"]`)
-	s.answers("", "Access/Login", login("rescue", ok), 200, "")
+	s.answers(first, "Objects/List", `{"kind": "KIND_TOKEN", "rows": 100}`, 200, `"description":"flow-node token"`)
+	unrelated := []string{s.newToken(first, "{}"), member(s.answers("", "Access/Login", login("admin", ok), 200, ""), "token")}
+	second := member(s.answers("", "Access/Login", `{"description": "laptop", `+login("rescue", ok)[1:], 200, ""), "token")
 	s.answers(first, "Access/WhoAmI", `{}`, 401, "") // it may be the token that was lost
+	s.answers(second, "Objects/List", `{"kind": "KIND_TOKEN", "rows": 100}`, 200, `"description":"laptop (flow-node token)"`)
+	s.answers("", "Access/Login", login("rescue", ok), 200, "")
+	s.answers(second, "Access/WhoAmI", `{}`, 401, "")
+	for _, token := range unrelated {
+		s.answers(token, "Access/WhoAmI", `{}`, 200, "")
+	}
 }

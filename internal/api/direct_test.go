@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/apitest"
@@ -46,6 +47,10 @@ func TestDirectRequestsHaveTheRulesOfHTTP(t *testing.T) {
 	expect("HTTP", run, token+"x", socket, "1")
 	expect("HTTP", messagesconnect.WorkflowsCheckProcedure, token, socket, "1")
 	expect("HTTP", run, token, socket, strings.Repeat("1", admission.Uncounted))
+	largest := apitest.LargeJSON(admission.Uncounted)
+	largest = apitest.LargeJSON(2*len(largest) - proto.Size(&messages.RunRequest{Socket: socket, Data: &largest}))
+	expect("processor proc1", run, token, socket, largest)
+	expect("HTTP", run, token, socket, largest+" ")
 
 	// A request waits for a processor without slots, until its caller cancels it or the node stops.
 	s.answers(tokenOf("admin"), "Objects/Update", ofProc1("privileges", `["RUN_TASK other"]`), 200, "")

@@ -30,4 +30,31 @@ func TestSharedLimitsAreListedOverriddenAndAudited(t *testing.T) {
 	s.expect("Limits/List", `{"processor": "shop", "name": "lm"}`, 404, "no shared limit")
 	s.expect("Limits/List", `{"processor": "shop", "key": "acme"}`, 400, "needs the name")
 	s.expect("Limits/List", llm+`, "pageToken": "?"}`, 400, "invalid page token")
+	s.expect("Limits/List", llm+`, "rows": -1}`, 400)
+	s.expect("Limits/List", `{"processor": "other"}`, 404, "no such processor")
+
+	s.expect("Limits/Prune", `{"processor": "other"}`, 404, "no such processor")
+	s.expectNoProposal("Limits/Prune", `{"processor": "shop"}`)
+	s.Change(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_SOCKET, Name: "shop.export", Fields: []string{"socket.shared_limit"},
+		Object: &messages.Object{Spec: &messages.Object_Socket{Socket: new(messages.Socket)}}})
+	s.redeclare(0)
+	s.expect("Limits/Prune", `{"processor": "shop"}`, 200, `"llm"`)
+	s.expect("Limits/List", llm+"}", 404, "no shared limit")
+	s.expect("Access/ListAudit", `{"rows": 1}`, 200, `"user":"postgres"`)
+}
+
+// redeclare deploys code in which a function has other settings.
+func (s shop) redeclare(function int, settings ...*messages.Setting) {
+	s.T.Helper()
+	s.Functions[function].Settings = settings
+	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Functions: s.Functions})
+}
+
+// expectNoProposal checks that a request succeeds without reaching a log.
+func (s shop) expectNoProposal(method, body string) {
+	s.T.Helper()
+	before := len(s.Proposed)
+	if s.expect(method, body, 200); len(s.Proposed) != before {
+		s.T.Errorf("%s %s proposed %v", method, body, s.Proposed[before:])
+	}
 }

@@ -49,6 +49,11 @@ func TestPagesOfChosenSitesCallFunctions(t *testing.T) {
 		if response.StatusCode != test.want || (allowed == test.origin) != (test.want < 300) {
 			t.Errorf("%s %s from %s: %d, allowed %q", test.method, test.path, test.origin, response.StatusCode, allowed)
 		}
+		for _, name := range []string{"Authorization", "Content-Type", "Flow-Run-Tag", "Idempotency-Key", "Prefer"} {
+			if strings.Contains(response.Header.Get("Access-Control-Allow-Headers"), name) != (test.method == "OPTIONS") {
+				t.Errorf("%s %s: the allowed headers are wrong for %s", test.method, test.path, name)
+			}
+		}
 	}
 }
 

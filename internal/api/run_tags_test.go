@@ -59,6 +59,12 @@ func TestRunTagsOfAChildAreValidated(t *testing.T) {
 	if _, err := target.RunTagChanges(messages.LevelRunTags-1, "", "", []string{"a"}); err == nil {
 		t.Error("a change was accepted below its level")
 	}
+	if _, err := target.RunTagChanges(messages.LevelRunTags-1, "", "", nil); err != nil {
+		t.Errorf("a request without changes was rejected: %v", err)
+	}
+	if got, err := target.RunTagChanges(messages.LevelRunTags, "", "", []string{"b", "a=1", "b", "a=1"}); err != nil || fmt.Sprint(got) != "[a=1 b]" {
+		t.Errorf("repeated changes became %v, %v", got, err)
+	}
 }
 
 func TestCancellingByTagSkipsProtectedTags(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -34,14 +35,23 @@ const (
 type rooms struct {
 	*guarded
 	rotations atomic.Int32
+	failures  failureCount
 	release   func() // lets the calls of wait complete
+}
+
+// failureCount counts the records of a log.
+type failureCount struct{ atomic.Int32 }
+
+func (c *failureCount) Write(record []byte) (int, error) {
+	c.Add(1)
+	return len(record), nil
 }
 
 func newRooms(t *testing.T) *rooms {
 	s, released := new(rooms), make(chan struct{})
 	s.guarded = begin(t, true, []string{"RUN_TASK chat", "READ_SOCKET chat"}, func(c *api.Config) {
 		c.Mounted = map[string]http.Handler{"/flow.v1.Tunnel": http.NotFoundHandler()}
-		c.Pages = []string{allowedSite}
+		c.Pages, c.Logger = []string{allowedSite}, slog.New(slog.NewTextHandler(&s.failures, &slog.HandlerOptions{Level: slog.LevelError}))
 		c.Access.ScopedKey = func() []byte { return bytes.Repeat([]byte{byte(s.rotations.Load())}, 32) }
 	})
 	s.release = sync.OnceFunc(func() { close(released) })
@@ -63,11 +73,12 @@ func newRooms(t *testing.T) *rooms {
 		}
 	}
 	var functions []*messages.Function
-	for _, name := range []string{"say", "fail", "wait", "clear"} {
+	for _, name := range []string{"say", "fail", "wait", "clear", "peek"} {
 		const kind = messages.ArgumentKind_POSITIONAL_OR_KEYWORD
 		functions = append(functions, &messages.Function{Name: "Room." + name, Kind: messages.FunctionKind_FUNCTION_METHOD, Parameters: []*messages.Parameter{
 			{Name: "actor_id", Kind: kind}, {Name: "value", Kind: kind, HasDefault: true}, {Name: "count", Kind: kind, HasDefault: true, Type: "integer"}}})
 	}
+	functions[len(functions)-1].Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD
 	s.Must(messages.Meta, &messages.Create{Functions: functions, Object: &messages.Object{Id: uuid.NewString(), Name: "chat", Kind: messages.Kind_KIND_PROCESSOR, Owner: "owner",
 		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: "file:///repo", Module: "chat", Concurrency: 2, ResolvedCommit: s.Commit}}}})
 	for _, f := range functions {
@@ -188,7 +199,7 @@ func TestOnlyScopedRoutesAcceptScopedTokens(t *testing.T) {
 			url = s.profiles()
 		}
 		response := s.send("HTTP/1.1", verb, url+path, "application/json", nil, token)
-		if response.Body.Close(); response.StatusCode != http.StatusUnauthorized {
+		if response.Body.Close(); response.StatusCode != http.StatusUnauthorized || response.Header.Get("WWW-Authenticate") != "Bearer" {
 			t.Errorf("%s: %s", route, response.Status)
 		}
 	}
@@ -319,9 +330,18 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 	for _, body := range []string{largest, `"$flow.blob"`, `{"value": {"actor_id": "$flow.x"}, "count": 2}`} {
 		s.expect(200, `"lobby/ada"`, token, "POST /say", body)
 	}
+	// This server cannot run reads, so a read becomes an ordinary call.
+	s.expect(200, `"lobby/ada"`, s.scoped(tokenOf("right"), strings.Replace(adaInLobby, "say", "peek", 1)), "POST /peek", "", "Prefer", "read")
+	s.expect(400, "read-only method", token, "POST /say", "", "Prefer", "read")
 	w := s.expect(500, "", token, "POST /fail", "")
 	if want := fmt.Sprintf(`{"call":%q,"error":"KeyError","state":"failed"}`+"\n", w.Header().Get("Flow-Call")); w.Body.String() != want {
 		t.Errorf("got %s, want %s", w.Body, want)
+	}
+
+	// The holder does not learn the cause of an internal error, so only that is logged.
+	shop{s.Server}.onQuery(func(*messages.QueryRequest) error { return io.ErrUnexpectedEOF })
+	if w = s.request(s.Within(), watcher, "GET", ""); w.Code != 500 || strings.Contains(w.Body.String(), "EOF") || s.failures.Load() != 1 {
+		t.Errorf("got %d %s, and logged %d errors", w.Code, w.Body, s.failures.Load())
 	}
 }
 

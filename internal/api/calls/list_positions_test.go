@@ -32,12 +32,16 @@ func TestListingWaitsForAnElectionButNotForAQuorum(t *testing.T) {
 	}{
 		"election":      {delay: 2 * time.Second, timeout: time.Minute, wait: 2 * time.Second, index: 7},
 		"no quorum":     {delay: time.Hour, timeout: time.Minute, wait: leaderTimeout},
+		"no timeout":    {delay: time.Hour, wait: leaderTimeout},
 		"short timeout": {delay: time.Hour, timeout: time.Second, wait: time.Second / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 				defer cancel()
+				if c.timeout == 0 {
+					ctx = t.Context()
+				}
 				s := &Service{cluster: slowLeaders{delays: map[messages.GroupID]time.Duration{1: c.delay, 2: time.Millisecond}}}
 				start := time.Now()
 				got := s.listPositions(ctx, []messages.GroupID{1, 2})

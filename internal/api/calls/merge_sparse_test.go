@@ -18,6 +18,7 @@ type sparseLists struct {
 	backend.Cluster
 	calls   map[uint32][]*messages.Call
 	queries int
+	older   uint32 // a partition whose node does not report how far it has read
 }
 
 func (s *sparseLists) add(group uint32, isChild bool, received int64) *messages.Call {
@@ -47,6 +48,9 @@ func (s *sparseLists) Query(_ context.Context, r *messages.QueryRequest) (*messa
 			page.Calls = append(page.Calls, c)
 		}
 	}
+	if r.Group == s.older {
+		page.Reached = 0
+	}
 	return &messages.QueryResponse{Page: page}, nil
 }
 
@@ -55,10 +59,11 @@ var endOfTime = time.Unix(1<<40, 0)
 func TestPagesOfASparseListHaveEachRootOnceAndInOrder(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		s, ascend, end := &sparseLists{calls: map[uint32][]*messages.Call{}}, rng.IntN(2) == 0, []time.Time{{}, endOfTime}[rng.IntN(2)]
+		s, ascend, end := &sparseLists{calls: map[uint32][]*messages.Call{}, older: uint32(seed % 6)}, rng.IntN(2) == 0, []time.Time{{}, endOfTime}[rng.IntN(2)]
 		var want, got []*messages.Call
 		for at := range rng.Int64N(80) {
-			if c := s.add(1+rng.Uint32N(3), rng.IntN(5) > 0, at+1); c.Parent == nil {
+			c := s.add(1+rng.Uint32N(3), rng.IntN(5) > 0, 1+at/int64(1+seed%5)) // the IDs order calls with one timestamp
+			if c.Id = []byte{byte(at)}; c.Parent == nil {
 				want = append(want, c)
 			}
 		}
@@ -90,5 +95,16 @@ func TestSparseListDoesNotReadAllOfAPartitionWithoutRoots(t *testing.T) {
 	m := newMerge(s, &messages.ListCallsRequest{Roots: true}, []messages.GroupID{1, 2}, PageToken{}, nil)
 	if page, err := m.takeSparse(t.Context(), 6, false, endOfTime); err != nil || len(page) != 6 || s.queries > 5 {
 		t.Errorf("%d calls after %d queries: %v", len(page), s.queries, err)
+	}
+
+	// It reads the partition that is furthest behind first.
+	for ascend, want := range map[bool]int64{false: 9, true: 3} {
+		m := &merge{query: &messages.ListCallsRequest{Ascend: ascend}}
+		for _, reached := range []int64{5, 9, 3, 7} {
+			m.parts = append(m.parts, &partitionCursor{read: true, behind: "1", reached: reached})
+		}
+		if got := m.lagging(nil).reached; got != want {
+			t.Errorf("got the partition at %d, want %d", got, want)
+		}
 	}
 }

@@ -1,8 +1,11 @@
 package guard
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/api/oidc"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,5 +20,12 @@ func TestTokensExpireThirtyDaysAfterTheLastOIDCLogin(t *testing.T) {
 	}
 	if p.checkToken(token, login+model.OIDCTokenLife) == nil {
 		t.Error("the token is still valid after 30 days")
+	}
+}
+
+func TestALoginWithTooManyGroupsIsDeniedWithAdvice(t *testing.T) {
+	err := new(Guard).providerError(&oidc.TruncatedError{Claim: "groups"})
+	if !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "send only the groups") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -2,9 +2,12 @@ package guard
 
 import (
 	"bytes"
+	"encoding/base64"
 	"reflect"
 	"strings"
 	"testing"
+
+	"golang.org/x/crypto/chacha20poly1305"
 )
 
 var (
@@ -36,6 +39,9 @@ func TestAScopedTokenNeedsItsKeyAndEveryBit(t *testing.T) {
 	if decodeClaims(make([]byte, 32), token) != nil || decodeClaims(nil, token) != nil {
 		t.Error("another key decodes the token")
 	}
+	if token, err := testClaims.encode(nil); err == nil {
+		t.Errorf("created %s without a key", token)
+	}
 	for bit := range 8 * len(testToken) {
 		changed := []byte(testToken)
 		if changed[bit/8] ^= 1 << (bit % 8); decodeClaims(testKey, string(changed)) != nil {
@@ -44,5 +50,30 @@ func TestAScopedTokenNeedsItsKeyAndEveryBit(t *testing.T) {
 	}
 	if _, err := (&claims{Scope: Scope{Class: strings.Repeat("x", maxScopedToken)}}).encode(testKey); err == nil {
 		t.Error("created a token that is too long to decode")
+	}
+}
+
+func TestAScopedTokenHasOneSpellingAndALimitedLength(t *testing.T) {
+	cipher, _ := chacha20poly1305.NewX(testKey)
+	nonce := make([]byte, cipher.NonceSize())
+	encrypt := func(text string) string {
+		return scopedPrefix + base64.RawURLEncoding.EncodeToString(cipher.Seal(bytes.Clone(nonce), nonce, []byte(text), nil))
+	}
+	if decodeClaims(testKey, encrypt("no JSON")) != nil {
+		t.Error("decoded a token without claims")
+	}
+	longest := (maxScopedToken-len(scopedPrefix))/4*3 - cipher.NonceSize() - cipher.Overhead() - len(`{"by":"","exp":0}`)
+	for _, size := range []int{0, 1, 2, longest, longest + 1} { // with each length modulo 3
+		creator := strings.Repeat("x", size)
+		token := encrypt(`{"by":"` + creator + `","exp":0}`)
+		_, err := (&claims{Scope: Scope{Creator: creator}}).encode(testKey)
+		if fits := size <= longest; (err == nil) != fits || (decodeClaims(testKey, token) != nil) != fits {
+			t.Errorf("a token of %d bytes has the wrong outcome, with the error %v", len(token), err)
+		}
+		for _, other := range []string{token + "\n", token + "\r", token + "=", token + "!", token[len(scopedPrefix):], token[:len(scopedPrefix)+4]} {
+			if decodeClaims(testKey, other) != nil {
+				t.Errorf("decoded %.100q", other)
+			}
+		}
 	}
 }

@@ -2,8 +2,10 @@ package guard
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -57,6 +59,20 @@ func (m *cartModel) apply(changes ...proto.Message) {
 	}
 }
 
+func (m *cartModel) viewCount() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.views
+}
+
+// addUser adds an admin with the token flow_NAME_secret.
+func (m *cartModel) addUser(name string, token *messages.Token) {
+	sum := sha256.Sum256([]byte("secret"))
+	token.User, token.Hash = uuid.NewString(), sum[:]
+	m.apply(&messages.Create{Object: &messages.Object{Id: token.User, Name: name, Kind: messages.Kind_KIND_USER, Spec: &messages.Object_User{User: &messages.User{Roles: []string{"admin"}}}}},
+		&messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: name, Kind: messages.Kind_KIND_TOKEN, Owner: name, Spec: &messages.Object_Token{Token: token}}})
+}
+
 // newCartGuard returns a guard whose model lacks the socket shop.Cart.add until it catches up.
 func newCartGuard(t *testing.T) (*Guard, *cartModel) {
 	m := &cartModel{t: t, processor: uuid.NewString()}
@@ -81,10 +97,13 @@ func TestAHolderActsAsItsCreatorUntilEitherLosesAccess(t *testing.T) {
 	const lifetime, lease, revocation = 5 * time.Second, 3 * time.Second, time.Second
 	for name, c := range map[string]struct {
 		function, local, remote, external bool
+		login                             time.Duration // the remaining lifetime of the creator's token
 		user                              string
 		lasts                             time.Duration
 	}{
 		"OS user":                 {user: "joe", lasts: lifetime},
+		"token":                   {login: time.Hour, user: "bob", lasts: lifetime},
+		"unused token":            {login: lease, user: "bob", lasts: lease},
 		"function":                {function: true, user: "processor shop", lasts: lifetime},
 		"function as the OS user": {function: true, local: true, user: "joe", lasts: lifetime},
 		"worker node":             {function: true, remote: true, user: "processor shop", lasts: lease},
@@ -93,16 +112,23 @@ func TestAHolderActsAsItsCreatorUntilEitherLosesAccess(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, m := newCartGuard(t)
+			if c.login > 0 {
+				m.addUser("bob", &messages.Token{Sliding: true, Ends: time.Now().Add(c.login).UnixMicro()})
+			}
 			began, creator, older, missed := time.Now(), &caller{local: c.local}, m.state.Clone(), m.missed
 			g.config.WorkerNode = func(id messages.NodeID, token string) *WorkerNode {
 				return &WorkerNode{ID: id, Token: token, Runs: func(kv.View, *messages.Object) bool { return token == "t" && time.Since(began) < lease }}
 			}
 			if c.function {
 				creator.token, _ = g.WorkerToken(m.processor, "")
+			} else if c.login > 0 {
+				creator.token = "flow_bob_secret"
 			}
 			if c.remote {
 				creator.forwarded = &worker{processor: m.processor, node: g.config.WorkerNode("w", "t")}
-				creator.forwarded.node.External = func(kv.View) bool { return c.external }
+			}
+			if c.external {
+				creator.forwarded.node.External = func(kv.View) bool { return true }
 			}
 			token, err := g.Service().CreateScopedToken(context.WithValue(t.Context(), callerKey{}, creator), connect.NewRequest(&messages.CreateScopedTokenRequest{
 				Class: "shop.Cart", ActorId: "a", Methods: []string{"add"}, Watch: true, Subject: "ada", Lifetime: lifetime.Milliseconds()}))
@@ -129,7 +155,13 @@ func TestAHolderActsAsItsCreatorUntilEitherLosesAccess(t *testing.T) {
 					m.apply(&messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Fields: []string{"processor.privileges"},
 						Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Privileges: []string{"READ_NODE"}}}}})
 				}
-				<-ctx.Done()
+				// An unrelated change causes one full check. Only the leases of a worker node need more.
+				m.settle()
+				time.Sleep(min(scopedRecheck+1, c.lasts-time.Since(began)))
+				before := m.viewCount()
+				if <-ctx.Done(); c.lasts == lifetime && m.viewCount() != before {
+					t.Errorf("%s: an unchanged model was read %d times", name, m.viewCount()-before)
+				}
 				return ctx.Err()
 			})
 			if !errors.Is(err, messages.Denied) || errors.As(err, new(rpc.Unauthenticated)) == (c.lasts == revocation) || time.Since(began) != c.lasts {
@@ -153,6 +185,7 @@ func TestARepeatedCheckReadsTheModelOnlyAfterAChange(t *testing.T) {
 		if err == nil {
 			err = g.has(t.Context(), who, access.Need{Any: []access.Right{access.RunTask}, Kind: messages.Kind_KIND_SOCKET, Name: "shop.Cart.add", Own: true})
 		}
+		err = errors.Join(err, g.AllowRequest(t.Context(), m.processor, &messages.RunRequest{Socket: "shop.Cart.add"}))
 		if err != nil || (m.views > before) != changed {
 			t.Errorf("round %d read the model %d times, and returned %v", round, m.views-before, err)
 		}
@@ -170,6 +203,11 @@ func TestACacheIsEmptiedWhenItIsFull(t *testing.T) {
 
 // The retry hides a single failure, so the reads keep failing here.
 func TestCreatingAScopedTokenReportsALastingReadFailure(t *testing.T) {
+	g, m := newCartGuard(t)
+	m.failFrom = 1
+	if err := g.resolveActor(t.Context(), g.localUser(), &messages.CreateScopedTokenRequest{Class: "shop.Cart", Watch: true}, new(Scope)); !errors.Is(err, failtest.Err) {
+		t.Errorf("resolving a class: got %v, want the failure", err)
+	}
 	for reads := 0; ; reads++ {
 		g, m := newCartGuard(t)
 		g.catchUp(t.Context())
@@ -182,6 +220,64 @@ func TestCreatingAScopedTokenReportsALastingReadFailure(t *testing.T) {
 		}
 		if !errors.Is(err, failtest.Err) {
 			t.Fatalf("after %d successful reads: got %v, want the failure", reads, err)
+		}
+	}
+}
+
+func TestScopedTokensNeedAKeyACreatorAndACurrentModel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, m := newCartGuard(t)
+		hold := func(g *Guard, c *claims) (*Holder, error) {
+			c.Ends = time.Now().Add(time.Hour).UnixMicro()
+			token, _ := c.encode(testKey)
+			return g.Holder(&http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}})
+		}
+		creator := func(c *claims) (*identity, error) { return g.asCreator(g.now(), c, 0) }
+
+		if _, err := g.createScoped(t.Context(), &messages.CreateScopedTokenRequest{Call: "c"}); !errors.As(err, new(rpc.Unauthenticated)) {
+			t.Errorf("without a creator: %v", err)
+		}
+		if _, err := hold(New(Config{Model: m}), &claims{Local: true}); !errors.As(err, new(rpc.Unauthenticated)) {
+			t.Errorf("without a key: %v", err)
+		}
+		behind, _ := replayingGuard()
+		if _, err := hold(behind, &claims{Local: true}); !errors.Is(err, messages.Unavailable) {
+			t.Errorf("on a node that is behind: %v", err)
+		}
+		if _, err := creator(&claims{Function: uuid.NewString()}); err == nil || !strings.Contains(err.Error(), "processor was deleted") {
+			t.Errorf("with a deleted creator: %v", err)
+		}
+		// A function that was the OS user when it created the token may have its own account now.
+		if who, err := creator(&claims{Scope: Scope{Creator: "joe"}, Function: m.processor}); err != nil || who.Name != "processor shop" {
+			t.Errorf("a function acts as %+v, %v", who, err)
+		}
+		holder, err := hold(g, &claims{Function: m.processor})
+		if err != nil {
+			t.Fatal(err)
+		}
+		first, _ := g.identify(g.now(), holder.caller)
+		m.failFrom = 1
+		if again, err := g.identify(g.now(), holder.caller); err != nil || again != first {
+			t.Errorf("a request did not reuse its identity: %v", err)
+		}
+		if _, err := creator(&claims{Function: m.processor}); !errors.Is(err, failtest.Err) {
+			t.Errorf("with an unreadable model: %v", err)
+		}
+	})
+}
+
+func TestAScopeHasOnlyTheMethodsOfItsClass(t *testing.T) {
+	const method = messages.FunctionKind_FUNCTION_METHOD
+	scope := &Scope{Processor: "shop", Class: "Cart"}
+	for socket, want := range map[*messages.Socket]bool{
+		{Processor: "shop", Function: "Cart.add", Kind: method}:   true,
+		{Processor: "other", Function: "Cart.add", Kind: method}:  false,
+		{Processor: "shop", Function: "Order.add", Kind: method}:  false,
+		{Processor: "shop", Function: "Cart.clear", Kind: method}: false,
+		{Processor: "shop", Function: "Cart.add"}:                 false,
+	} {
+		if got := scope.isSocketOf(&messages.Object{Spec: &messages.Object_Socket{Socket: socket}}, "add"); got != want {
+			t.Errorf("%v: got %t", socket, got)
 		}
 	}
 }

@@ -53,6 +53,10 @@ func TestEachKindOfErrorHasItsCode(t *testing.T) {
 			t.Errorf("%v: the detail says %v, the message %s", test.err, info, wire.Message())
 		}
 	}
+
+	if info := InfoOf(t.Context(), nil); info != nil {
+		t.Errorf("a success has the error %v", info)
+	}
 }
 
 func TestNodeThatStopsSaysSo(t *testing.T) {

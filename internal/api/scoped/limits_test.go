@@ -55,6 +55,18 @@ func TestOnlyUnusedQuotasAreDropped(t *testing.T) {
 	if now = now.Add(2 * abandonedTTL); of("streaming") != streaming || of("abandoned") == abandoned {
 		t.Error("wrong quotas after two days")
 	}
+
+	// Abandoned calls are forgotten early only beyond the limit of quotas.
+	l.quotas, abandoned = map[quotaKey]*quota{}, &quota{refilled: now, uses: map[string]use{"key": {call: "id"}}}
+	for i := range maxQuotas {
+		l.quotas[quotaKey{subject: fmt.Sprint(i)}] = abandoned
+	}
+	for i := range 2 { // the second request finds one quota too many
+		now = now.Add(idleTTL)
+		if l.admit(quotaKey{token: fmt.Sprint(i)}, now); len(l.quotas) != maxQuotas+1 {
+			t.Errorf("request %d left %d quotas, want %d", i, len(l.quotas), maxQuotas+1)
+		}
+	}
 }
 
 func TestAQuotaExpiresExactlyAtItsLimit(t *testing.T) {

@@ -110,6 +110,15 @@ func TestABusyStreamPollsProgressTwiceASecondAndAtItsEnd(t *testing.T) {
 		if err := s.followCall(t.Context(), events, "c", ""); err != nil || fmt.Sprint(polls) != "[100ms 600ms 800ms]" {
 			t.Errorf("polled at %v, and returned %v", polls, err)
 		}
+		// A call without new items may have only progress to show.
+		began, polls = time.Now(), nil
+		s.backend.Items = fakeMethod(func(*messages.ItemsRequest) (*messages.ItemsResponse, error) {
+			time.Sleep(100 * time.Millisecond)
+			return &messages.ItemsResponse{Ended: time.Since(began) == 300*time.Millisecond}, nil
+		})
+		if err := s.followCall(t.Context(), events, "c", ""); err != nil || fmt.Sprint(polls) != "[100ms 200ms 300ms]" {
+			t.Errorf("without items, polled at %v, and returned %v", polls, err)
+		}
 		if err := s.followCall(t.Context(), events, "c", "-1"); !errors.Is(err, errOffset) {
 			t.Errorf("a negative offset returned %v", err)
 		}

@@ -1,0 +1,114 @@
+package calls
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestRequestsAreAcceptedUpToTheirLimits(t *testing.T) {
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	n.response.Call = &messages.Call{Id: theCall.Bytes()}
+	s, id := n.service(false), theCall.String()
+	retry := func(count int, stalled bool) error {
+		_, err := s.RetryCalls(t.Context(), connect.NewRequest(&messages.RetryCallsRequest{Ids: slices.Repeat([]string{id}, count), Stalled: stalled}))
+		return err
+	}
+	resolve := func(key, result int) error {
+		if refusal := checkResolution("", "", &messages.ResolveCallRequest{Key: strings.Repeat("k", key), Result: strings.Repeat("1", result)}); refusal != nil {
+			return refusal
+		}
+		return nil
+	}
+	page := func(m *messages.ListCallsRequest) error { _, _, err := pageOf("", m); return err }
+	for name, send := range map[string]func(excess int) error{
+		"most calls":   func(excess int) error { return retry(messages.MaxDead+excess, false) },
+		"fewest calls": func(excess int) error { return retry(1-excess, false) },
+		"level of retries": func(excess int) error {
+			n.level = uint32(messages.LevelRetryNow - excess)
+			return retry(1, false)
+		},
+		"level of stalls": func(excess int) error {
+			n.level = uint32(messages.LevelStalls - excess)
+			return retry(1, true)
+		},
+		"key":           func(excess int) error { return resolve(messages.MaxKey+excess, 1) },
+		"result":        func(excess int) error { return resolve(1, messages.MaxInline+excess) },
+		"page of roots": func(excess int) error { return page(&messages.ListCallsRequest{Page: int32(1 + excess), Roots: true}) },
+		"page without steps": func(excess int) error {
+			return page(&messages.ListCallsRequest{Page: int32(1 + excess), NoSteps: true})
+		},
+	} {
+		n.level = messages.FeatureLevel
+		if at, beyond := send(0), send(1); at != nil || beyond == nil {
+			t.Errorf("%s: got %v at the limit, and %v beyond it", name, at, beyond)
+		}
+	}
+}
+
+func TestFiltersSelectWorkflowsOrDurableCalls(t *testing.T) {
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	for _, n.level = range []uint32{messages.LevelStalls - 1, messages.LevelStalls} {
+		for bits := range 16 {
+			m := &messages.ListCallsRequest{Workflows: bits&1 > 0, Awaiting: bits&2 > 0, Durable: bits&4 > 0, Stalled: bits&8 > 0}
+			ofFunctions := m.Durable || m.Stalled
+			query, err := n.service(false).callQuery(t.Context(), "list", m)
+			if (err != nil) != (ofFunctions && m.Workflows) {
+				t.Errorf("level %d, %v: got the error %v", n.level, m, err)
+			}
+			// Before LevelStalls, only durable calls can stall.
+			if err == nil && ((query.Socket == messages.WorkflowSocket) != (!ofFunctions && bits > 0) || query.Stalled != m.Stalled || query.Awaiting != m.Awaiting ||
+				query.Durable != (m.Durable || m.Stalled && n.level < messages.LevelStalls)) {
+				t.Errorf("level %d, %v: got %v", n.level, m, query)
+			}
+		}
+	}
+}
+
+func TestASuccessorNeedsItsLevelAndAPermission(t *testing.T) {
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	for _, c := range []struct {
+		level         uint32
+		authenticates bool
+		socket, want  string
+		err           error
+	}{
+		{level: messages.LevelSuccessors - 1},
+		{level: messages.LevelSuccessors, want: payID},
+		{level: messages.LevelSuccessors, socket: payID},
+		{level: messages.LevelSuccessors, authenticates: true, err: messages.Denied},
+	} {
+		n.level = c.level
+		got, err := n.service(c.authenticates).Successor(t.Context(), "rerun", &messages.Call{Id: theCall.Bytes(), Name: "shop.pay", Socket: c.socket})
+		if got != c.want || !errors.Is(err, c.err) {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}
+
+func TestAKeyFindsOnlyVisibleCalls(t *testing.T) {
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	n.response.Call = &messages.Call{Id: theCall.Bytes(), Socket: payID, Owner: "ann"}
+	for authenticates, want := range map[bool]int{false: 1, true: 0} {
+		if found, err := n.service(authenticates).findByKey(t.Context(), "key", "bob", nil); err != nil || len(found.Calls) != want {
+			t.Errorf("got %v, %v, want %d calls", found, err, want)
+		}
+	}
+}
+
+func TestLogsAreParsedOnRequest(t *testing.T) {
+	const line = "level=error msg=declined\n"
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	n.response.Call, n.response.Logs = &messages.Call{Id: theCall.Bytes()}, []*messages.AttemptLog{{Text: line}}
+	for parse, marks := range map[bool]int{false: 0, true: 1} {
+		response, err := n.service(false).Logs(t.Context(), connect.NewRequest(&messages.LogsRequest{Id: theCall.String(), Parse: parse}))
+		if err != nil || response.Msg.Logs[0].Text != line || len(response.Msg.Logs[0].Marks) != marks {
+			t.Errorf("got %v, %v, want %d marks", response, err, marks)
+		}
+	}
+}
