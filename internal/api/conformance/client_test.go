@@ -62,7 +62,7 @@ func (n *network) send(name string, m proto.Message) *response {
 	request := httptest.NewRequestWithContext(ctx, http.MethodPost, n.URL+"/flow.v1."+name, bytes.NewReader(body))
 	request.ProtoMajor, request.ProtoMinor = 2, 0
 	request.Header.Set("Content-Type", contentType)
-	request.Header.Set(rpc.UserHeader, "tester")
+	request.Header.Set(rpc.UserHeader, n.user)
 	request.Header.Set(rpc.ParentHeader, n.parent)
 	r, recorder := &response{schema: method.Output(), at: time.Now()}, httptest.NewRecorder()
 	before := len(n.proposed())

@@ -65,7 +65,7 @@ func (fakeHistory) History(context.Context, messages.NodeID, *messages.HistoryQu
 }
 
 func (fakeHistory) Commits(_ context.Context, p *messages.Processor) ([]*messages.Commit, error) {
-	return []*messages.Commit{{Subject: p.Gitrepo}}, nil
+	return []*messages.Commit{{Hash: "1", Subject: p.Gitrepo}}, nil
 }
 
 type fakeInvites struct{}

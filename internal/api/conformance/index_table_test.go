@@ -13,7 +13,7 @@ func TestIndexTableAgreesWithAPlainTable(t *testing.T) {
 	onNetwork(t, "mixed types", func(n *network) {
 		n.control("sockets shop.Cart.put idle.Cart.put")
 		var rows []string
-		for i, value := range strings.Fields(`"b" 2 -3 true 2.5 "" 9007199254740993 9007199254740992 false "2" "a" 7 "c" -0.5 3 "ab"`) {
+		for i, value := range strings.Fields(`"b" 2 -3 true 2.5 "" 9007199254740993 9007199254740992 false "2" "a" 7 "c" -0.5 3 "ab" "😀"`) {
 			class, attribute := "shop.Cart", "n"
 			if i%4 == 3 {
 				class = "idle.Cart"
@@ -33,7 +33,7 @@ func TestIndexTableAgreesWithAPlainTable(t *testing.T) {
 			return n.text(r, "rows")
 		}
 		for _, indexes := range []string{"class = 'shop.Cart' and attribute = 'n'", "class = 'shop.Cart'", "attribute = 'n'", "true"} {
-			for _, condition := range []string{"is not null", "= 2", "= '2'", "= 2.5", ">= 2", "> 'a'", "<= 2.5", "< 'b'", "between 1 and '2'", "between 0 and 3", "< 1e999", "< x'00'"} {
+			for _, condition := range []string{"is not null", "= 2", "= '2'", "= 2.5", ">= 2", "> 'a'", "<= 2.5", "< 'b'", "between 1 and '2'", "between 0 and 3", "< 1e999", "< x'00'", "< cast(x'ff' as text)"} {
 				for _, order := range []string{"asc", "desc"} {
 					rest := indexes + " and value " + condition + " order by value " + order
 					if got, want := selected("actor_index", rest), selected("plain", rest); got != want {

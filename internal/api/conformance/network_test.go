@@ -25,6 +25,7 @@ type network struct {
 	constants map[string]string
 	socketIDs map[string]string
 	parent    string
+	user      string
 	config    *api.Config
 	node      fakeNode
 }
@@ -38,12 +39,13 @@ func onNetwork(t *testing.T, name string, test func(*network)) {
 
 func newNetwork(t *testing.T) *network {
 	t.Setenv("CONDITIONS", "none") // Replaying hundreds of similar networks would add only time.
-	n := &network{responses: map[string]*response{}, socketIDs: map[string]string{}}
+	n := &network{responses: map[string]*response{}, socketIDs: map[string]string{}, user: "tester"}
 	n.Server = apitest.Serve(t, addFakes, func(c *api.Config) { n.config = c })
 	n.Stop() // The fake clock cannot advance while a goroutine waits for connections.
 	n.check(<-n.Stopped)
 	n.RaiseLevel()
-	n.constants = map[string]string{"old": strings.Repeat("a", 40), "new": strings.Repeat("b", 40), "large": strings.Repeat("x", storedSize)}
+	n.constants = map[string]string{"old": strings.Repeat("a", 40), "new": strings.Repeat("b", 40), "large": strings.Repeat("x", storedSize),
+		"medium": strings.Repeat("x", 40_000), "blob": `{"$flow.blob":"data:;base64,aGk=","type":"","size":2}`}
 	n.Commit, n.Functions, n.Finish, n.Live = n.constants["old"], newFunctions(), n.work, liveOutput
 	n.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
 		if q.GetNotifications().GetTimeout() > 0 { // The API relies on the replica to wait.

@@ -30,6 +30,7 @@ type fakeNode struct {
 	pins     *messages.QueryResponse
 	demand   *messages.DemandReport
 	problems []*messages.SocketActivity
+	script   *[]*scriptedResponse // guarded by Mu
 }
 
 func (f fakeNode) View(ctx context.Context, read func(kv.View, uint64) error) error {
@@ -56,7 +57,7 @@ func (f fakeNode) Query(ctx context.Context, q *messages.QueryRequest) (*message
 	if f.pins != nil && q.GetPins() != nil {
 		return f.pins, nil
 	}
-	return f.Server.Query(ctx, q)
+	return f.scriptedQuery(ctx, q)
 }
 
 // restart replaces the API with one that uses the fakeNode, and has empty caches and metrics.
@@ -92,13 +93,22 @@ func (n *network) controlNode(verb, rest string) {
 	case "pins": // sets the code that the partitions report calls for
 		n.node.pins = fromYAML(n, rest, new(messages.QueryResponse))
 		n.restart()
+	case "respond", "always-respond": // scripts the cluster's next response, or all that follow
+		n.respond(rest, verb != "respond")
+	case "user": // sends later requests as another user
+		n.user = rest
 	case "join": // adds a node
 		n.Must(messages.Meta, &messages.NodeUp{Node: fromYAML(n, rest, new(messages.NodeInfo))})
 	case "review": // reviews the pushed functions as a manifest of shop, and checks the verdict
-		n.check(n.View(n.T.Context(), func(view kv.View, _ uint64) error {
+		err := n.View(n.T.Context(), func(view kv.View, _ uint64) error {
 			shop, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, "shop")
 			return n.API.ReviewManifest(n.T.Context(), model.Review{Processor: shop, Staged: &messages.StagedManifest{Manifest: &messages.Manifest{Functions: n.Functions}}})
-		}))
+		})
+		if want, fails := strings.CutPrefix(rest, "fails => "); fails {
+			n.checkText("review", fmt.Sprint(err), want)
+			return
+		}
+		n.check(err)
 		all := n.proposed()
 		verdict := all[len(all)-1].(*messages.ReviewManifest)
 		n.checkText("review", fmt.Sprint(verdict.Retired, verdict.Refusal.Err()), strings.TrimPrefix(rest, "=> "))

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 var (
@@ -144,6 +146,11 @@ func (n *network) message(m protoreflect.MessageDescriptor, from map[string]any,
 
 func (n *network) value(f protoreflect.FieldDescriptor, value any, path, omit string) any {
 	switch text, isText := value.(string); {
+	case isText && f.Kind() == protoreflect.BytesKind:
+		if id, err := messages.ParseCallID(n.expand(text)); err == nil {
+			return id.Bytes()
+		}
+		return n.expand(text)
 	case isText:
 		return n.expand(text)
 	case f.Message() != nil:

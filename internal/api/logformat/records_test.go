@@ -105,3 +105,10 @@ func TestEveryPartOfALogHasValidMarks(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainOutputEndsARecord(t *testing.T) {
+	const record = "[error] x\n  detail\n"
+	if marks := Mark(record+"plain output\n  indented\n", nil); len(marks) != 1 || int(marks[0].Length) != len(record) {
+		t.Errorf("got %v, want one mark of %d bytes", marks, len(record))
+	}
+}

@@ -26,4 +26,8 @@ func TestWarningsStartAtTheirThresholds(t *testing.T) {
 			t.Errorf("%v: got %q, want %q", test.activity, got, test.want)
 		}
 	}
+	method := &messages.Object{Spec: &messages.Object_Socket{Socket: &messages.Socket{Kind: messages.FunctionKind_FUNCTION_METHOD}}}
+	if got := warningsOf(method, &messages.SocketActivity{BlockedWait: blockedWait}); len(got) != 1 || got[0].Reason != "an actor's next call has waited for 5m behind a retry" {
+		t.Errorf("a method has the warnings %v", got)
+	}
 }

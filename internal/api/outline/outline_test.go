@@ -204,3 +204,13 @@ func TestStepsAreNotCutSilently(t *testing.T) {
 		t.Errorf("got %v, want an error", steps)
 	}
 }
+
+func TestDurationOfADurableStepCoversAllItsTurns(t *testing.T) {
+	const second, durable = 1_000_000, messages.FunctionKind_FUNCTION_DURABLE
+	for want, call := range map[string]*messages.CallInfo{" in 1s": {}, " in 9s": {Kind: durable}, " in 6s": {Kind: durable, NotBefore: 4 * second}} {
+		call.State, call.Received, call.Started, call.Finished = "finished", second, 9*second, 10*second
+		if got := stepOf(call).detail; got != want {
+			t.Errorf("%v: got %q, want %q", call, got, want)
+		}
+	}
+}

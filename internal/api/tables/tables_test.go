@@ -151,7 +151,17 @@ func TestAnswersAreBounded(t *testing.T) {
 	if _, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: long, Rows: 10_000})); err == nil || !strings.Contains(err.Error(), "16 MiB") {
 		t.Errorf("45 MB: %v", err)
 	}
+	if err := sqlite.Select(t.Context(), "select 1", nil, outOfMemory{}); err == nil || !strings.Contains(err.Error(), "aborted: out of memory") {
+		t.Errorf("after a panic: %v", err)
+	}
 }
+
+// outOfMemory panics, as the engine does at its memory limit.
+type outOfMemory struct{}
+
+func (outOfMemory) Columns([]string) {}
+
+func (outOfMemory) Row([]any) (bool, error) { panic("out of memory") }
 
 // TestColumnsHaveDescriptions checks that `flowcli sql --tables` describes every column.
 func TestColumnsHaveDescriptions(t *testing.T) {

@@ -66,4 +66,9 @@ func TestPolicyBesideAWrapperJoinsItsPolicy(t *testing.T) {
 	if err := checkOptions(messages.LevelStalls-1, r); !errors.Is(err, messages.Conflict) {
 		t.Errorf("below the level: %v", err)
 	}
+	for _, r := range []*messages.Request{{Policy: &messages.StepPolicy{Retries: proto.Uint32(2)}}, {Kind: messages.RequestKind_REQUEST_WORKFLOW, Tags: []string{"order=7"}}} {
+		if err := checkOptions(messages.LevelChildren, r); err != nil {
+			t.Errorf("%v: %v", r, err)
+		}
+	}
 }
