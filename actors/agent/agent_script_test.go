@@ -28,7 +28,8 @@ type agentScript struct {
 	Manifest        *messages.Manifest
 	Processes       []SharedProcess
 	Pins            []*messages.Pin
-	Exit            *Exited // of each worker, instead of becoming ready
+	Exit            *Exited         // of each worker, instead of becoming ready
+	Refusal         *messages.Error // of each worker's start
 	Kept            int32
 	Standby, Silent bool // a silent worker never becomes ready
 }
@@ -72,6 +73,9 @@ func (s *agentScript) Prepare(ctx context.Context, p *messages.Processor, _ func
 }
 
 func (s *agentScript) Start(ctx context.Context, env messages.Environment, events func(...Event)) (Worker, error) {
+	if s.Refusal != nil {
+		return nil, s.Refusal
+	}
 	if s.note("trial", details("shared", env.Sharing != nil, "debugger", env.Debug == s.Env.Debug)); s.Exit != nil {
 		events(*s.Exit)
 	} else if s.Silent {
@@ -115,7 +119,7 @@ func (s *agentScript) act(verb string, arguments []string) {
 		err = prototext.Unmarshal([]byte(text), change)
 		proto.Merge(s.processor, change)
 	case "place":
-		p, d := &messages.Object{Id: "p", Spec: &messages.Object_Processor{Processor: proto.CloneOf(s.processor)}}, new(world).deployment(lead1, int32(n))
+		p, d := &messages.Object{Id: "p", Spec: &messages.Object_Processor{Processor: proto.CloneOf(s.processor)}}, new(world).deployment(a.system.Node, int32(n))
 		d.Id, d.GetDeployment().Kept = "d", s.Kept
 		a.Assign(Assignments{Active: activeP, Lends: true, Assignments: []Assignment{{Processor: p, Deployment: d}}, Standby: []*messages.Object{p}[:oneIf(s.Standby)]})
 	case "calls": // they fill the wide slots in order
@@ -137,6 +141,16 @@ func (s *agentScript) act(verb string, arguments []string) {
 		wide.job.wide.own.note(&laneRef{job: wide.job, busy: n > 0}, &slotStatus{pid: 5 + n, job: wide.job, life: s.handle(true).life})
 	case "fails":
 		s.receive(&slotStatus{slot: wide.pid.Id, job: wide.job, failures: n, message: "broken"})
+	case "failed": // the lanes of earlier code
+		s.receive(&slotStatus{slot: wide.pid.Id, job: new(job), failures: n, message: "broken"})
+	case "joined": // by URL
+		a.system.Node = "00000000-0000-8000-8000-000000000000"
+	case "behind": // the agent has yet to reconcile the next placement
+		a.told.Store(true)
+	case "warns": // a worker of the commit
+		s.receive(&runnerWarned{keyOf("p", &messages.Processor{ResolvedCommit: text}).code(), "warning of " + text})
+	case "compared":
+		s.receive(&packagesCompared{a.builds.known[keyOf("p", s.processor)], []string{text}})
 	case "lends":
 		a.cpus.lend(a.cpus.join(nil, "p", usual))
 		s.receive(&crowded{"p"})

@@ -22,6 +22,15 @@ func TestAnswerTypesAreLimited(t *testing.T) {
 	}
 }
 
+func TestAnswerTypesMayReachTheirLimits(t *testing.T) {
+	kept := strings.Repeat("x", maxDiscardReason-1)
+	c := &messages.Changes{Awaits: []*messages.Awaited{{Schema: strings.Repeat("x", messages.MaxAnswerSchemas)}}, Discarded: []*messages.DiscardedAnswer{{Reason: kept + "é"}}}
+	limitAnswerTypes(c, func() uint32 { return messages.LevelAnswerTypes })
+	if c.Awaits[0].Schema == "" || c.Discarded[0].Reason != kept {
+		t.Errorf("the schema has %d bytes, and the reason %d", len(c.Awaits[0].Schema), len(c.Discarded[0].Reason))
+	}
+}
+
 func TestAcceptedAnswersAndQuestionHashesNeedTheirLevel(t *testing.T) {
 	for level, want := range map[uint32]string{messages.LevelJournalChecks - 1: "0", messages.LevelJournalChecks: "1024hash"} {
 		accepts := &messages.Changes{Accepted: make([]*messages.JournalRef, messages.MaxAccepted+1)}

@@ -87,6 +87,9 @@ var exitOptions = map[string]func(*gone){
 	},
 }
 
+// lateMessages can arrive after their cause has passed.
+var lateMessages = map[string]any{"cpu": &cpuGiven{}, "exchange": &checkExchange{}, "spacing": &spacingOver{}, "tick": &wideTick{}}
+
 func withOptions[T any](value *T, table map[string]func(*T), options []string) *T {
 	for _, option := range options {
 		table[option](value)
@@ -158,6 +161,8 @@ func (s *slotScript) actAsNode(verb string, a scriptAction) bool {
 	case "panic":
 		s.receive(&actor.Restarting{})
 		s.restarting = true
+	case "late":
+		s.receive(lateMessages[a.first])
 	case "restart":
 		s.start()
 	case "evict":
@@ -269,6 +274,9 @@ func (s *slotScript) actAsPartition(verb string, a scriptAction) bool {
 		if s.set(func() { delete(s.held, a.first) }); !s.respond(a.first, a.last) {
 			s.note("no request")
 		}
+	case "reject": // the hold continues
+		s.actAsPartition("respond", scriptAction{first: a.first, last: "invalid"})
+		s.actAsPartition("hold", a)
 	case "closed":
 		s.receive(&windowClosed{s.seat.session})
 	case "confirm": // a keep-alive, with the latest lease
@@ -311,7 +319,10 @@ func (s *slotScript) actAsWorker(verb string, a scriptAction) bool {
 	generations := &s.crew.system.Generation
 	switch current := generations.Load(); verb {
 	case "loading":
-		s.receive(&loading{generations.Add(1), s.handle(false)})
+		if a.first != "old" {
+			current = generations.Add(1)
+		}
+		s.receive(&loading{current, s.handle(false)})
 	case "ready":
 		s.receive(&ready{generation: generations.Add(1), pid: 9, held: s.handle(true)})
 	case "fail":

@@ -60,7 +60,7 @@ func onStage(t *testing.T, test func(*stage)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &stage{t: t, fakeStore: fakeStore{level: messages.FeatureLevel}, arrival: make(chan struct{}, 1), held: map[string]bool{}}
 		system, tasks := new(actorstest.Network).System(t, lead1), pool.New(0)
-		s.crew = &crew{system: system, proposer: s, code: s, values: s, partitions: s, pool: tasks, cpus: newNodeScheduler(system, 1),
+		s.crew = &crew{system: system, proposer: s, workers: s, code: s, values: s, partitions: s, pool: tasks, cpus: newNodeScheduler(system, 1),
 			name: func() string { return "here" }, chance: func(int) int { return 1 }, spacer: newSpacer(), readers: new(sync.Map),
 			pinned: newPinnedPool(nil, 0), arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(s, s, nil, s, tasks)}
 		for _, name := range []string{"self", "parent", "rival", "peer"} {
@@ -141,6 +141,9 @@ func (s *stage) Send(to *actor.PID, m any) {
 	case *laneIdle:
 		s.note("idle", details(m.received, "reusable", m.reusable))
 	case *laneReturns:
+		if len(m.leases) == 0 {
+			s.note("return nothing")
+		}
 		for _, l := range m.leases {
 			s.note("return", callName(l.call[:]))
 		}
@@ -226,6 +229,21 @@ func (s *stage) Fetch(ctx context.Context, _ messages.GroupID, _ messages.Refere
 	s.note("fetch")
 	_, err := s.request(ctx, "fetch")
 	return []byte("fetched"), err
+}
+
+// Bring succeeds immediately, unless the test holds uploads.
+func (s *stage) Bring(ctx context.Context, _ messages.GroupID, _ bool, _ []messages.Large) (err error) {
+	var held bool
+	if s.set(func() { held = s.held["upload"] }); held {
+		_, err = s.request(ctx, "upload")
+	}
+	return err
+}
+
+// Start starts a worker that has no owner yet.
+func (s *stage) Start(context.Context, messages.Environment, func(...Event)) (Worker, error) {
+	s.note("prestart")
+	return stageWorker{stage: s}, nil
 }
 
 func (s *stage) Prepare(ctx context.Context, p *messages.Processor, _ func(string)) (env messages.Environment, err error) {

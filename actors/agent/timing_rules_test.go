@@ -74,6 +74,12 @@ func TestSharedProcessesClaimOnlyTheCPUsThatTheyCanUse(t *testing.T) {
 				processes = nil
 			}
 		}
+		moves := s.scheduler.scheduler.moves
+		time.Sleep(timeSlice)
+		processes = []SharedProcess{{Computing: true}}
+		if s.sample(&job{processor: "p", processes: 3}); s.scheduler.scheduler.moves != moves {
+			t.Error("a process has yielded its CPU, although no slot is queued")
+		}
 		if s.release(); s.scheduler.scheduler.free != 8*wholeCPU {
 			t.Error("a CPU is still claimed after the release")
 		}

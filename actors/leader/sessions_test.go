@@ -58,4 +58,7 @@ func TestOnlyTheLeadersOwnLiveSessionHasTheLongTimeout(t *testing.T) {
 			t.Errorf("session %s: got %v, want %v", name, got, test.want)
 		}
 	}
+	if l.hasLongTimeout(messages.SessionID{Node: "a", Boot: 3}.String()) {
+		t.Error("a session that is not watched has the long timeout")
+	}
 }

@@ -1,0 +1,265 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// stagedAgent returns an agent without slots or timers, whose methods a test calls directly.
+func stagedAgent(s *stage) *agent {
+	a := &agent{Agent: &Agent{crew: *s.crew, pid: s.Self(), config: AgentConfig{Name: s.crew.name, Workers: s}}, ctx: s.t.Context(),
+		builds: newBuilder(s.crew.system, s.Self(), s, s), slots: map[slotKey]*post{}, names: map[string]slotKey{}, waiting: map[string]int{}}
+	a.latest.Store(new(Assignments))
+	return a
+}
+
+// addSlot adds a slot that has no actor. j may be nil.
+func (a *agent) addSlot(deployment string, j *job) *post {
+	p := &post{pid: stagePID(deployment), ledger: newLedger(), occupied: new(occupancy), job: j}
+	a.slots[slotKey{deployment, 0}] = p
+	return p
+}
+
+func TestAgentActsOnlyOnChanges(t *testing.T) {
+	var on *stage
+	// One processor of several changes. The agent visits them in a random order, and plans a report
+	// whenever it reconciles.
+	for range 4 {
+		checkDecision(t, "occupied slots", func(s *stage) *agent {
+			a := stagedAgent(s)
+			on, a.opened = s, map[string]*openSlots{}
+			for _, name := range strings.Fields("p q r s t") {
+				a.opened[name] = &openSlots{open: 2, least: 2, wanted: 4}
+			}
+			a.addSlot("d", &job{opened: a.opened["p"]}).occupied.Store(1)
+			a.addSlot("new", nil).occupied.Store(1)
+			return a
+		}, func(a *agent) bool { a.countOccupied(on); return a.reports.planned }, changes[*agent]{
+			"the slot stops": func(a *agent) { a.slots[slotKey{"d", 0}].stopping = true },
+		})
+		checkDecision(t, "wide slots", func(s *stage) *agent {
+			a := stagedAgent(s)
+			on, a.wideGroups = s, map[string]*wideGroup{}
+			for _, name := range strings.Fields("p q r s t") {
+				a.wideGroups[name] = &wideGroup{job: &job{processor: name, environment: messages.Environment{Concurrency: 1000}}}
+				a.wideGroups[name].slots.Store(1)
+			}
+			a.addSlot(wideOf("p"), nil).ledger.held = messages.MaxWindow / 2
+			return a
+		}, func(a *agent) bool {
+			a.growWideSlots(on, a.wideGroups["q"])
+			a.tendWideSlots(on)
+			return a.reports.planned
+		}, changes[*agent]{"one call fewer": func(a *agent) { a.slots[slotKey{wideOf("p"), 0}].ledger.held-- }})
+	}
+	checkDecision(t, "processes", func(s *stage) *agent {
+		a, j := stagedAgent(s), &job{wide: new(wideGroup), terms: usual}
+		on = s
+		a.addSlot(wideOf("p"), j)
+		j.wide.own.note(&laneRef{job: j}, &slotStatus{pid: 9, job: j, life: s.handle(true).life})
+		return a
+	}, func(a *agent) bool { a.followWideProcesses(on); return a.reports.planned }, changes[*agent]{
+		"they were reported": func(a *agent) { a.followWideProcesses(on); a.reports.planned = false },
+	})
+	checkDecision(t, "a debugged call that waits", func(s *stage) *agent {
+		on = s
+		s.crew.cpus.lend(s.crew.cpus.join(nil, "p", usual))
+		return stagedAgent(s)
+	}, func(a *agent) bool {
+		j := &job{processor: "p", spare: true, object: new(messages.Processor), environment: messages.Environment{Debug: new(messages.DebugSession)}}
+		a.applyDebugging(on, []want{{deployment: "d"}}, map[string]*job{"d": j})
+		time.Sleep(debugPoll)
+		return len(on.takeInbox()) > 0
+	}, changes[*agent]{
+		"it has resumed":         func(a *agent) { a.cpus.leave(a.cpus.scheduler.claims[0]) },
+		"a check is already due": func(a *agent) { a.told.Store(true) },
+	})
+	checkDecision(t, "a slot has a row", func(s *stage) *agent {
+		a := stagedAgent(s)
+		on = s
+		a.cpus.started(a.cpus.join(a.addSlot("d", new(job)).pid, "p", usual))
+		return a
+	}, func(a *agent) bool { a.respondSlots(on); return len(on.message.(*messages.NodeSlots).Slots) > 0 }, changes[*agent]{
+		"no job":      func(a *agent) { a.slots[slotKey{"d", 0}].job = nil },
+		"a wide slot": func(a *agent) { a.slots[slotKey{"d", 0}].job.wide = new(wideGroup) },
+		"no worker":   func(a *agent) { a.cpus.stopped(a.cpus.scheduler.claims[0]) },
+	})
+}
+
+func TestUpgradePreparesOnlyFinishedBuildsInOrder(t *testing.T) {
+	onStage(t, func(s *stage) {
+		a := stagedAgent(s)
+		for _, name := range []string{"q c1", "p c2", "p c1", "o c3", "r c1", "p v1~0123456789ab", "p unbuilt"} {
+			id, commit, _ := strings.Cut(name, " ")
+			a.builds.want(&messages.Object{Id: id, Spec: &messages.Object_Processor{Processor: &messages.Processor{ResolvedCommit: commit}}}, true).ready = commit != "unbuilt"
+		}
+		if a.unrecorded, a.builds.building = true, 1; a.recordPackages() {
+			s.t.Error("packages are recorded during a build")
+		}
+		a.builds.building = 0
+		a.recordPackages()
+		for _, name := range []string{"o c3", "p c1", "p c2", "q c1", "r c1"} {
+			s.expect("next", "prepare "+name)
+			s.respond("prepare", map[bool]string{true: "invalid"}[name == "p c2"])
+		}
+		s.expect("at the end", "")
+		if compared := len(s.takeInbox()); compared != 4 {
+			s.t.Errorf("got %d results of 4 successful builds", compared)
+		}
+	})
+}
+
+func TestBuildProblemsAreSortedByUrgencyAndProcessor(t *testing.T) {
+	onStage(t, func(s *stage) {
+		a, now, log := stagedAgent(s), new(Assignments), new(strings.Builder)
+		a.system.Log = slog.New(slog.NewTextHandler(log, nil))
+		for _, id := range []string{"q", "p", "r", "q"} {
+			o := &messages.Object{Id: id, Spec: &messages.Object_Processor{Processor: new(messages.Processor)}}
+			e := a.builds.want(o, true)
+			e.failed, e.message, e.environment.Warnings, now.Standby = oneIf(id != "r"), "failed", []string{"warning"}, append(now.Standby, o)
+		}
+		var got []string
+		for _, p := range a.buildProblems(now) {
+			got = append(got, words(p.Processor, p.Message))
+		}
+		if want := "p failed, q failed, p warning, q warning, r warning"; strings.Join(got, ", ") != want {
+			s.t.Errorf("got %q, want %s", got, want)
+		}
+		for _, why := range []string{"", "a thread"} {
+			a.builds.templates = unforkedTemplates{why: why}
+			if a.builds.unforked(messages.Environment{}) != why || strings.Contains(log.String(), "not forked") != (why != "") {
+				s.t.Errorf("with the reason %q, the log is %q", why, log)
+			}
+		}
+	})
+}
+
+type unforkedTemplates struct {
+	Templates
+	why string
+}
+
+func (u unforkedTemplates) Unforked(messages.Environment) string { return u.why }
+
+func TestNodeThatAwaitsItsCallsStopsOnlyWhenInterrupted(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		old := w.agents[lead1]
+		old.Stop(t.Context())
+		config := old.config
+		config.AwaitCalls, config.TestClock = true, true
+		a, err := NewAgent(w.system, config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w.agents[lead1] = a; a.spacer != nil || old.spacer == nil {
+			t.Error("starts must be spaced unless the node has a test clock")
+		}
+		w.place("c1", on(1))
+		w.partition.run("hang", 1)
+		w.until("the call runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
+		go a.Stop(t.Context())
+		time.Sleep(3 * shutdownGrace) // in virtual time
+		if !w.workers[lead1].areAlive(1)() {
+			t.Error("the call was stopped")
+		}
+		a.Interrupt()
+		w.until("the call is stopped", time.Second, w.workers[lead1].areAlive(0))
+		delete(w.agents, lead1)
+		time.Sleep(time.Second)
+	})
+}
+
+func TestStoppedSlotRefusesReads(t *testing.T) {
+	onStage(t, func(s *stage) {
+		reads := &slotReads{pid: s.Self()}
+		s.crew.readers.Store("stopped", reads)
+		reads.interrupt(true)
+		reads.interrupt(false)
+		for _, slot := range []string{"unknown", "stopped"} {
+			ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
+			o, err := stagedAgent(s).Read(ctx, &messages.SlotRead{Start: &messages.Start{Slot: slot}}, nil)
+			if cancel(); err != nil || o.Status != messages.ReadOutcome_REFUSED {
+				s.t.Errorf("%s slot: got %v and %v", slot, o, err)
+			}
+		}
+	})
+}
+
+func TestSlotRemembersALimitedNumberOfWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		method := func(id any, homeWait int64) *lease {
+			return &lease{start: &messages.Start{Kind: messages.FunctionKind_FUNCTION_READONLY_METHOD, ActorId: fmt.Sprint(id), HomeWait: homeWait, After: "earlier"}}
+		}
+		reads, h := new(slotReads), &home{queue: new(leaseQueue)}
+		for name, c := range map[string]struct {
+			add          func(*lease) (size int)
+			limit, after int
+		}{
+			"instances": {func(l *lease) int { reads.recordWrite(l, new(messages.Changes)); return len(reads.writes) }, maxInstanceWrites, 1},
+			"states":    {func(l *lease) int { h.wrote(l, nil); return len(h.writes) }, maxWrites, maxWrites},
+			"waits":     {func(l *lease) int { h.queue.leases = []*lease{l}; h.noteReaderWait(new(Done)); return len(h.waits) }, maxWrites, 1},
+		} {
+			for n := 1; n <= c.limit; n++ {
+				if size := c.add(method(n, 1)); size != n {
+					t.Fatalf("%s: %d of %d are remembered", name, size, n)
+				}
+			}
+			if size := c.add(method("one more", 1)); size != c.after {
+				t.Errorf("%s: %d are remembered beyond the limit, want %d", name, size, c.after)
+			}
+		}
+
+		name, homeless := actorName{id: "one more"}, method("homeless", 0)
+		earlier := reads.lastWrite(name)
+		reads.recordWrite(method(name.id, 0), new(messages.Changes))
+		reads.recordWrite(homeless, new(messages.Changes))
+		if reads.forgetWrite(name, earlier); reads.lastWrite(name) == nil || reads.lastWrite(actorOf(homeless.start)) != nil {
+			t.Errorf("want only the latest write of the chain that has a home, got %v", reads.writes)
+		}
+	})
+}
+
+func TestEachParkedStepHasItsOwnWait(t *testing.T) {
+	onStage(t, func(s *stage) {
+		stream := s.crew.outcomes.to(1)
+		send := func(name string, wait time.Duration, claimedBy *turnClaim) *turnClaim {
+			one := &outcome{ctx: s.t.Context(), complete: &messages.Complete{Call: []byte(name), Outcome: messages.Outcome_OK, Claim: int64(wait)},
+				who: hearing(func(*messages.Reply, error) {}), claimedBy: claimedBy}
+			one.claims = &turnClaim{step: one, until: time.Now().Add(wait)}
+			stream.send(one)
+			return one.claims
+		}
+		first := send("a", 10*time.Millisecond, nil)
+		send("b", 20*time.Millisecond, nil)
+		send("c", 30*time.Millisecond, nil)
+		s.run([]scriptLine{{"first step", "after 10ms", "a ok"}}, nil)
+		send("t", 0, first)
+		s.settle()
+		s.expect("its turn", "t ok")
+		s.run([]scriptLine{{"second step", "after 10ms", "b ok"}}, nil)
+		s.crew.outcomes.stop()
+		s.run([]scriptLine{{"after a stop", "wait 1s", ""}}, nil)
+	})
+}
+
+func TestMovedWorkerLosesNoEventAndLeavesNoContext(t *testing.T) {
+	onStage(t, func(s *stage) {
+		var got []Event
+		moved := s.handle(false).move()
+		moved.onEvents(Ready{})
+		if moved.accept(s.t.Context(), func(some ...Event) { got = append(got, some...) }); len(got) != 1 {
+			s.t.Errorf("the new owner received %v, want Ready", got)
+		}
+		unwanted := s.handle(true).move()
+		unwanted.end = func() { s.note("cancel") }
+		unwanted.discard()
+		s.expect("discard", "kill, cancel")
+	})
+}
