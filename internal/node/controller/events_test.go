@@ -40,4 +40,11 @@ func TestModelChangesAreLoggedOnce(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+
+	// Commits are abbreviated, but versions are not.
+	for code, want := range map[string]string{strings.Repeat("a", 40): "aaaaaaaaaaaa", "v1.2~0123456789ab": "v1.2~0123456789ab"} {
+		if got := shortCommit(code); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
 }

@@ -107,6 +107,22 @@ func TestFormingNetworkNamesItsMissingServers(t *testing.T) {
 		a.matches(a.networkInfo().Groups[1].Problem, "^no quorum: 2 of 3")
 		a.equal("names", []string{d.NameOf(a.Self.Node), d.NameOf("unknown")}, "[a unknown]")
 	})
+
+	// The names are sorted, and each is missing only if none of its IDs is alive.
+	withServers(t, 2, 0, func(a *virtualServer, others []*virtualServer) {
+		a.must(a.gate(3).Begin(a.t.Context(), messages.FeatureLevel))
+		names := strings.Fields("c d e f g h i j k l")
+		for _, name := range names {
+			a.do(messages.Meta, &messages.NodeUp{Node: &messages.NodeInfo{Id: uuid.NewString(), Name: name, Boot: 1, FeatureLevel: messages.FeatureLevel}})
+		}
+		// The name a belongs to a live ID in the model, and to a dead one in the gossip.
+		a.must(others[0].Gossip.SetName("a"))
+		a.expect(time.Second)
+		others[0].stop()
+		a.expect(6 * time.Second)
+		a.must(a.Gossip.SetName("renamed"))
+		a.matches(a.gate(3).Problem(), "; start b and "+strings.Join(names, " and ")+" again")
+	})
 }
 
 func TestReplicaIsCurrentOnlyAfterItsLeaderResponds(t *testing.T) {

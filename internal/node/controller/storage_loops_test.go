@@ -134,6 +134,18 @@ func TestPurgeIsRequestedAtThePositionOfTheRelease(t *testing.T) {
 		a.erase()
 		a.expect(time.Second) // a stop during the wait is no failure
 	})
+
+	// The release waits for every partition, and not only for the last.
+	withServers(t, 1, messages.FeatureLevel, func(a *virtualServer, _ []*virtualServer) {
+		queries, began := a.count("query"), time.Now()
+		a.editResponse = func(r *messages.QueryResponse) {
+			if r.Release.Stage = erasure.Released; queries.Load() == 1 {
+				r.Release.Stage = 0
+			}
+		}
+		a.must(controller.AwaitRelease(&controller.ErasureReleaser{Router: a.router}, a.t.Context(), []*messages.Position{{Group: 1}, {Group: 1}}))
+		a.equal("wait and queries", []any{time.Since(began), queries.Load()}, "[2s 3]")
+	})
 }
 
 func commitOf(letter string) string { return strings.Repeat(letter, 40) }
@@ -235,6 +247,7 @@ func TestSpaceIsReclaimedBelowTwiceTheReserve(t *testing.T) {
 		a.expect(3*time.Second, "Compact")
 		a.disk.failing.Store(true)
 		a.expect(3*time.Second, "Compact", "cannot compact")
+		a.expect(1500*time.Millisecond, "Compact") // a stop during the compaction is no failure
 	})
 }
 
@@ -297,4 +310,21 @@ func TestStalledServerLeavesOnlyIfTheOthersCanWrite(t *testing.T) {
 			a.equal("suspended", s.Replicas.Suspended(), false)
 		})
 	}
+
+	// A suspended server cannot replace another one, even if its disk is fast.
+	withServers(t, 1, messages.FeatureLevel, func(a *virtualServer, _ []*virtualServer) {
+		w := &controller.StallWatcher{Self: a.Self, Replicas: a.Replicas, Store: a.store, Disk: a.condition, Stopping: a.t.Context(), Log: a.Log}
+		_, err := w.ServeProbe(a.t.Context(), "", nil)
+		a.must(err)
+		a.expect(time.Minute) // the writes of the start have completed
+		resume, writes := make(chan struct{}), a.count("set flow.mark")
+		defer close(resume)
+		a.run(w)
+		a.expect(3 * time.Second)
+		a.equal("probes of a fast disk", writes.Load(), 0)
+		a.Replicas.Get(1).Suspend(resume)
+		a.expect(time.Second)
+		_, err = w.ServeProbe(a.t.Context(), "", nil)
+		a.matches(err, "stalled")
+	})
 }

@@ -124,6 +124,7 @@ type virtualDisk struct {
 	free    atomic.Uint64 // of 1,000 bytes, so the reserve is 100
 	latency atomic.Int64  // of an append
 	failing atomic.Bool   // maintenance fails
+	virtualFaults
 }
 
 func (d *virtualDisk) maintain(operation string) error {
@@ -166,6 +167,7 @@ func (o outputLines) Write(b []byte) (int, error) { o <- string(b); return len(b
 type virtualServer struct {
 	*membership.View
 	t         *testing.T
+	network   *virtualNetwork
 	router    *cluster.Router
 	store     *raftstore.Store
 	blobs     *blobs.Service
@@ -174,7 +176,8 @@ type virtualServer struct {
 	condition *controller.DiskCondition
 	output    outputLines
 	stop      func()
-	refusing  atomic.Bool // reads at the leader fail
+	refusing  atomic.Bool  // reads at the leader fail
+	skew      atomic.Int64 // of the clock that gossip compares
 	// editResponse changes the responses to queries. It must be set before a loop starts.
 	editResponse func(*messages.QueryResponse)
 }
@@ -207,7 +210,7 @@ func withServers(t *testing.T, count int, level uint32, test func(a *virtualServ
 }
 
 func newVirtualServer(t *testing.T, network *virtualNetwork, i int) *virtualServer {
-	s := &virtualServer{t: t, output: make(outputLines, 1000), condition: &controller.DiskCondition{Changed: make(chan struct{}, 1)},
+	s := &virtualServer{t: t, network: network, output: make(outputLines, 1000), condition: &controller.DiskCondition{Changed: make(chan struct{}, 1)},
 		editResponse: func(*messages.QueryResponse) {}}
 	dir, quiet := t.TempDir(), slog.New(slog.DiscardHandler)
 	directory, err := identity.Open(dir, string(rune('a'+i)), "")
@@ -221,7 +224,8 @@ func newVirtualServer(t *testing.T, network *virtualNetwork, i int) *virtualServ
 	s.Addresses.Store(new([]string))
 	s.disk.free.Store(1000)
 	s.boundary.Disk = func() (free, total uint64) { return s.disk.free.Load(), 1000 }
-	s.Gossip, err = gossip.New(gossip.Config{Transport: network.port(s.Info.GossipAddress), Node: s.Info, NetworkID: who.Network})
+	s.Gossip, err = gossip.New(gossip.Config{Transport: network.port(s.Info.GossipAddress), Node: s.Info, NetworkID: who.Network,
+		Now: func() time.Time { return time.Now().Add(time.Duration(s.skew.Load())) }})
 	s.must(err)
 	s.Peers, err = peer.New(peer.Config{Network: network, Address: s.Info.PeerAddress, Node: who.Node, NetworkID: who.Network, Resolve: s.Resolve})
 	s.must(err)
@@ -236,10 +240,11 @@ func newVirtualServer(t *testing.T, network *virtualNetwork, i int) *virtualServ
 	s.router.RegisterHandlers(s.Peers)
 	s.Peers.Handle(replica.KindApplied, replicas.ServeApplied)
 	s.Peers.Handle(replica.KindLogReport, replicas.ServeLogReport)
-	files, err := blob.Open(blob.Config{Dir: filepath.Join(dir, blob.Dir), Room: func() int64 { return 1 << 40 }, Logger: quiet})
+	room := func() int64 { return map[bool]int64{true: 1 << 40}[s.disk.check(t.Context(), "blob space") == nil] }
+	files, err := blob.Open(blob.Config{Dir: filepath.Join(dir, blob.Dir), Room: room, Logger: quiet})
 	s.must(err)
-	s.blobs = blobs.New(blobs.Config{Self: s.Info.Id, Store: files, Router: s.router, Logger: quiet, Topology: func(context.Context, bool) (blobs.Topology, error) {
-		return blobs.Topology{Servers: []blobs.Server{{ID: s.Info.Id, Up: true}}, Voters: []int{0, 1}}, nil
+	s.blobs = blobs.New(blobs.Config{Self: s.Info.Id, Store: files, Router: s.router, Logger: quiet, Topology: func(ctx context.Context, _ bool) (blobs.Topology, error) {
+		return blobs.Topology{Servers: []blobs.Server{{ID: s.Info.Id, Up: true}}, Voters: []int{0, 1}}, s.disk.check(ctx, "topology")
 	}})
 	s.stop = sync.OnceFunc(func() {
 		s.must(errors.Join(s.store.Close(context.Background()), s.Gossip.Close(), s.Peers.Close(), directory.Close()))
@@ -261,11 +266,16 @@ func (s *virtualServer) Group(id messages.GroupID) (cluster.Group, bool) {
 	g, ok := s.Replicas.Group(id)
 	if s.refusing.Load() {
 		g = refusingGroup{g}
+	} else if s.disk.hook.Load() != nil {
+		g = hookedGroup{g, id, s.disk}
 	}
 	return g, ok
 }
 
-func (s *virtualServer) query(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+func (s *virtualServer) query(ctx context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	if err := s.disk.check(ctx, "query"); err != nil {
+		return nil, err
+	}
 	response := new(messages.QueryResponse)
 	defer s.editResponse(response)
 	return response, s.store.Group(messages.GroupID(q.Group)).View(func(view kv.View, applied uint64) error {

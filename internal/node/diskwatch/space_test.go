@@ -1,8 +1,11 @@
 package diskwatch
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
 	"testing"
+	"time"
 )
 
 const reserve = 100
@@ -52,5 +55,26 @@ func TestStartOnAFullDiskReleasesTheBallast(t *testing.T) {
 	}
 	if !OpenSpace(dir, reserve, 149).Check(149) {
 		t.Error("another restart ended the hold")
+	}
+}
+
+func TestBallastIsAllocatedAndReleasedOnce(t *testing.T) {
+	dir, old := t.TempDir(), time.Unix(1e9, 0)
+	s := OpenSpace(dir, reserve, 400)
+	if err := errors.Join(s.EnsureBallast(400), os.Chtimes(s.ballast, old, old), s.EnsureBallast(400)); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(s.ballast); err != nil || !info.ModTime().Equal(old) {
+		t.Errorf("a complete ballast was written again: %v", err)
+	}
+
+	s = OpenSpace(dir, reserve, 0)
+	os.Remove(s.ballast)
+	if s.ReleaseBallast(); !s.Check(199) {
+		t.Error("the space of a released ballast counts after its file was deleted")
+	}
+
+	if err := OpenSpace(filepath.Join(dir, "missing"), reserve, 400).EnsureBallast(400); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("without the directory: %v", err)
 	}
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/fault/failtest"
 	"github.com/elasticcode/flow/internal/node/controller"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/node/replica/replicatest"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -42,6 +43,9 @@ type repairScene struct {
 	// health and verdict are the servers' responses before and after a request to verify their files.
 	health, verdict      map[messages.NodeID]health
 	silent, outdated     string // the IDs of servers that do not respond, or do not know the request
+	garbled, probed      string // those whose response is malformed, or that pass the disk probe of an earlier release
+	stranger, denying    string // those that describe another network, or reject the secret
+	hanging              bool   // the partition's leader does not respond
 	leaderless           map[messages.GroupID]bool
 	unplaced             bool // the partition is no longer assigned to a
 	refusal, undescribed error
@@ -58,7 +62,11 @@ func (s *repairScene) Group(id messages.GroupID) (cluster.Group, bool) {
 	return sceneGroup{votersGroup{voters: &s.threeVoters, id: id}, s}, true
 }
 
-func (g sceneGroup) ReadIndex(context.Context) (uint64, error) {
+func (g sceneGroup) ReadIndex(ctx context.Context) (uint64, error) {
+	if g.scene.hanging && g.id != messages.Meta {
+		<-ctx.Done()
+		return 0, ctx.Err()
+	}
 	return 1, map[bool]error{true: failtest.Err}[g.scene.leaderless[g.id]]
 }
 
@@ -86,13 +94,22 @@ func newRepairScene(t *testing.T, change func(*repairScene)) *repairScene {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { transport.Close() })
-		admission := trust.Admission{Describe: func() (*messages.WorkerJoinResponse, error) { return described, s.undescribed }}
+		admission := trust.Admission{Describe: func() (*messages.WorkerJoinResponse, error) {
+			if s.denying == string(id) {
+				return nil, messages.Errorf(messages.Denied, "describe", "", "wrong secret")
+			} else if s.stranger == string(id) {
+				return &messages.WorkerJoinResponse{NetworkId: "other"}, nil
+			}
+			return described, s.undescribed
+		}}
 		transport.ServeWorkers(peer.WorkerRules{Join: func(ctx context.Context, c net.Conn) { admission.Serve(ctx, c) }})
 		replicatest.FailingRouter(nil, cluster.RouterConfig{Self: id, Local: s, Placements: func() ([]*messages.GroupPlacement, error) {
 			return []*messages.GroupPlacement{{}, {Group: 1, Replicas: []*messages.Replica{{Node: map[bool]string{false: "a", true: "b"}[s.unplaced]}}}}, nil
 		}}).RegisterHandlers(transport)
-		if s.health[id].Slow {
-			transport.Handle(controller.KindProbeDisk, func(context.Context, messages.NodeID, []byte) ([]byte, error) { return nil, failtest.Err })
+		if slow := s.health[id].Slow; slow || s.probed == string(id) {
+			transport.Handle(controller.KindProbeDisk, func(context.Context, messages.NodeID, []byte) ([]byte, error) {
+				return nil, map[bool]error{true: failtest.Err}[slow]
+			})
 		}
 		if !strings.Contains(s.outdated, string(id)) {
 			transport.Handle(KindHealth, func(_ context.Context, _ messages.NodeID, body []byte) ([]byte, error) { return s.respond(id, body) })
@@ -105,6 +122,9 @@ func (s *repairScene) respond(id messages.NodeID, body []byte) ([]byte, error) {
 	r, h := new(report), s.health[id]
 	if json.Unmarshal(body, r) != nil || strings.Contains(s.silent, string(id)) {
 		return nil, failtest.Err
+	}
+	if s.garbled == string(id) {
+		return []byte("{"), nil
 	}
 	if id == "b" {
 		s.reported.Store(r)
@@ -159,6 +179,7 @@ func TestDecisionsAboutAutomaticAndManualRepairs(t *testing.T) {
 	full := func() int64 { return 3 }
 	refused := func(kind messages.KindError) error { return messages.Errorf(kind, "repair", "", "REASON") }
 	lost := func(s scene) { s.cause, s.Parked, s.silent, s.Self.Node = LostIdentity, true, "a", "" }
+	two := func() []string { return []string{"127.0.0.1:22", "127.0.0.1:32"} }
 	for _, c := range []struct {
 		name              string
 		change            func(scene)
@@ -183,6 +204,11 @@ func TestDecisionsAboutAutomaticAndManualRepairs(t *testing.T) {
 		{"low level", func(s scene) { s.level-- }, "automatic repairs need feature level", `^a/A verified\.`},
 		{"earlier release", func(s scene) { s.outdated = "c" }, `^a/A announced\.`, same},
 		{"slow earlier release", func(s scene) { s.outdated, s.health["c"] = "c", health{Slow: true} }, "C has a slow disk", `^a/A announced\.`},
+		{"probed earlier release", func(s scene) { s.outdated, s.probed = "c", "c" }, `^a/A announced\.`, same},
+		{"malformed response", func(s scene) { s.garbled = "c" }, "no quorum: C does not respond", same},
+		{"one server denies", func(s scene) { s.Addresses, s.denying = two, "b" }, repaired, same},
+		{"one server has left", func(s scene) { s.Addresses, s.stranger = two, "b" }, repaired, same},
+		{"foreign among its own", func(s scene) { s.cause, s.Addresses, s.stranger = Foreign, two, "c" }, "does not change its network", `^/A foreign\.`},
 		{"local conflict", func(s scene) { s.Conflict = func(*messages.BeginRepair) string { return "REASON" } }, "^REASON; run", "^waits: REASON$"},
 		{"leader's conflict", func(s scene) { s.refusal = refused(messages.Conflict) }, "^REASON; run", "^waits: REASON$"},
 		{"leader's refusal", func(s scene) { s.refusal = refused(messages.Invalid) }, "REASON; run", "repair.*REASON$"},
@@ -194,6 +220,7 @@ func TestDecisionsAboutAutomaticAndManualRepairs(t *testing.T) {
 		{"renamed", func(s scene) { s.Self.Name = "B" }, `^a/B announced verified\.`, same},
 		{"replaced", func(s scene) { s.Self.Node = "x" }, "removed or replaced", "another running server has the name A"},
 		{"removed", func(s scene) { s.Self.Node, s.Self.Name, s.lagging = "x", "X", true }, "removed or replaced", `^/X\.`},
+		{"removed without a quorum", func(s scene) { s.Self.Node, s.Self.Name, s.silent = "x", "X", "bc" }, "no quorum: B does not respond, C does not", same},
 		{"found by name", lost, "without its identity", `^a/A announced\.`},
 		{"found by address", func(s scene) { lost(s); s.Self.Name, s.PeerAddress, s.silent = "", "127.0.0.1:31", "c" }, "without its identity", `^c/C announced\.`},
 		{"not found", func(s scene) { lost(s); s.Self.Name, s.PeerAddress = "", "" }, "without its identity", `^/host\.`},
@@ -249,6 +276,57 @@ func TestOtherServersLearnOfAnObstacleImmediately(t *testing.T) {
 	})
 }
 
+func TestRepairerReportsWhatItCannotDoButNotItsStop(t *testing.T) {
+	type scene = *repairScene
+	request := func(join string) func(scene) {
+		return func(s scene) { writeRecord(s.Dir, requestFile, Request{ID: "id", Join: join}) }
+	}
+	blockReply := func(s scene) { os.Mkdir(filepath.Join(s.Dir, replyFile+".new"), 0o700) }
+	verifying := func(s scene) { s.verdict["c"] = health{Verifying: true} }
+	for name, c := range map[string]struct {
+		changes  []func(scene)
+		length   time.Duration
+		connects int
+		log      string
+	}{
+		"stop during an attempt":  {[]func(scene){func(s scene) { s.hanging = true }}, time.Second, 1, "^$"},
+		"stop between attempts":   {[]func(scene){request(""), func(s scene) { s.lagging = true }}, time.Second / 2, 1, "^$"},
+		"hanging other partition": {[]func(scene){func(s scene) { s.hanging, s.unplaced = true, true }}, 7 * time.Second, 1, "repair_blocked.*1 has no leader"},
+		"malformed address":       {[]func(scene){func(s scene) { s.Addresses = func() []string { return []string{"host:port"} } }}, time.Second, 1, "no server responds"},
+		"malformed invitation":    {[]func(scene){request("flow1")}, time.Second / 2, 1, "repair_refused.*incomplete or malformed"},
+		"blocked reply":           {[]func(scene){request(""), blockReply}, time.Second / 2, 1, "repair_started.*\n.*cannot respond"},
+		"blocked waiting reply":   {[]func(scene){request(""), blockReply, verifying}, time.Second / 2, 1, "repair_waiting.*\n.*cannot respond"},
+		"obstacle that returns": {[]func(scene){verifying, func(s scene) {
+			conflicts := []string{"REASON", "", "REASON"}
+			s.Conflict = func(*messages.BeginRepair) (obstacle string) {
+				obstacle, conflicts = conflicts[0], conflicts[1:]
+				return obstacle
+			}
+		}}, 7 * time.Second, 3, "repair_blocked.*\n.*repair_blocked"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			connects := 0
+			s := newRepairScene(t, func(s scene) {
+				for _, change := range c.changes {
+					change(s)
+				}
+				addresses := s.Addresses
+				s.Addresses = func() []string { connects++; return addresses() }
+			})
+			if s.runFor(t, c.length); connects != c.connects || !regexp.MustCompile(c.log).MatchString(s.output.String()) {
+				t.Errorf("%s: connected %d times, and logged\n%s", name, connects, &s.output)
+			}
+		})
+	}
+}
+
+func TestPlanOmitsPeersWithoutAnAddress(t *testing.T) {
+	l := &link{addresses: map[messages.NodeID]string{"a": "127.0.0.1:11", "b": "", "c": "127.0.0.1:31"}}
+	if got := l.gossipAddresses("a"); !slices.Equal(got, []string{"127.0.0.1:32"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestHealthIncludesTheRequestedVerification(t *testing.T) {
 	server := replicatest.Start(t)
 	self := []messages.NodeID{server.Self.Node}
@@ -273,8 +351,16 @@ func TestHealthIncludesTheRequestedVerification(t *testing.T) {
 			c.want.Unsafe, c.want.Level, c.want.Names = "unsafe", messages.FeatureLevel, map[messages.NodeID]string{self[0]: "a"}
 			request, _ := json.Marshal(c.report)
 			want, _ := json.Marshal(c.want)
+			if _, err := s.Serve(t.Context(), "b", request[1:]); !errors.Is(err, messages.Invalid) {
+				t.Errorf("a malformed report: %v", err)
+			}
 			if got, err := s.Serve(t.Context(), "b", request); !bytes.Equal(got, want) || len(s.reports) != c.shown {
 				t.Errorf("%s: got %s, %v and %d reports, want %s", request, got, err, len(s.reports), want)
+			}
+			s.Model = replica.NewModel(replica.NewSet())
+			s.Model.Joining = func() (why, remedy string) { return "joining", "wait" }
+			if got, err := s.Serve(t.Context(), "b", request); err == nil {
+				t.Errorf("a server without a model responds with %s", got)
 			}
 		})
 	}

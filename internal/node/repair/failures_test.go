@@ -234,7 +234,7 @@ func TestFailedApplyLosesNoFileAndCanBeRepeated(t *testing.T) {
 		plan := &Plan{Successor: "new", Name: "a", Network: "net", Secret: next.Bytes(), Peers: []string{"127.0.0.1:2"}}
 		err = errors.Join(former.Replace(files.Own), writeRecord(dir, planFile, plan), writeRecord(dir, "state", 1), writeRecord(dir, "groups", 1))
 		blocker := ""
-		for _, name := range []string{"identity.new", "damaged/new/groups", "damaged/new/state", "damaged/new/" + trust.SecretFile, planFile + ".new"} {
+		for _, name := range []string{"identity.new", "damaged/new/groups", "damaged/new/state", "damaged/new/" + trust.SecretFile, "peers.new", planFile + ".new"} {
 			if r.Check(name) != nil {
 				blocker = filepath.Join(dir, name)
 				err = errors.Join(err, os.MkdirAll(filepath.Join(blocker, "x"), 0o700))

@@ -23,4 +23,8 @@ func TestKeptCopiesAreFoundInsideAndBesideALinkedDirectory(t *testing.T) {
 	if got, want := KeptCopies(root+"/link"), []string{root + "/data/before", root + "/data.before"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	// A killed recovery can leave the copy without the directory.
+	if got := KeptCopies(root + "/other"); !slices.Equal(got, []string{root + "/other.before"}) {
+		t.Errorf("without the directory: got %q", got)
+	}
 }

@@ -12,10 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/discovery"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func TestOnlyAServersDirectoryTakesARequest(t *testing.T) {
@@ -24,7 +27,7 @@ func TestOnlyAServersDirectoryTakesARequest(t *testing.T) {
 		accepted    bool
 	}{
 		{"identity", "", true}, {"groups", "127.0.0.1:7000", true},
-		{"", "", false}, {"identity " + trust.WorkerKeyFile, "", false}, {"identity", "127.0.0.1:port", false},
+		{"", "", false}, {"identity " + trust.WorkerKeyFile, "", false}, {"identity", "127.0.0.1:port", false}, {"identity", "flow1", false},
 	} {
 		dir := t.TempDir()
 		for name := range strings.FieldsSeq(c.files) {
@@ -74,7 +77,49 @@ func TestAwaitReturnsOnlyItsOwnReply(t *testing.T) {
 			if exists(dir, replyFile) == (c.reply.ID == "own") || exists(dir, "lock") == (c.server == "new") {
 				t.Errorf("%+v: the wrong files remain", c)
 			}
+			lock, free, _ := discovery.Lock(filepath.Join(dir, "lock"))
+			if free {
+				lock.Close()
+			}
+			if free == (c.server == "running") {
+				t.Errorf("%+v: the lock is free: %t", c, free)
+			}
 		})
+	}
+
+	// Neither a restart of the server nor a malformed reply ends the wait.
+	synctest.Test(t, func(t *testing.T) {
+		dir, want := t.TempDir(), Reply{ID: "own", OldFiles: "old"}
+		lock, _, _ := discovery.Lock(filepath.Join(dir, "lock"))
+		go func() {
+			for _, reply := range []any{Reply{Waiting: "own", Obstacle: "busy"}, map[string]any{"ID": "own", "Refusal": 1}, want} {
+				time.Sleep(absentAfter + replyPoll/3)
+				lock.Close()
+				writeRecord(dir, replyFile, reply)
+			}
+		}()
+		if got, err := (Request{ID: "own"}).Await(t.Context(), dir); got != want || err != nil {
+			t.Errorf("got %+v and %v", got, err)
+		}
+	})
+}
+
+func TestParkedServerAsksClientsToRetryElsewhere(t *testing.T) {
+	server := httptest.NewServer(&ParkedAPI{Reason: "REASON", Open: true})
+	defer server.Close()
+	response, err := server.Client().Get(server.URL + "/healthz")
+	if err != nil || response.Header.Get("Flow-Protocol") != response.Proto {
+		t.Fatalf("got %v and %v", response, err)
+	}
+	response.Body.Close()
+	_, err = messagesconnect.NewTasksClient(server.Client(), server.URL).Run(t.Context(), connect.NewRequest(new(messages.RunRequest)))
+	var refusal *connect.Error
+	if !errors.As(err, &refusal) || len(refusal.Details()) == 0 {
+		t.Fatalf("got %v", err)
+	}
+	detail, _ := refusal.Details()[0].Value()
+	if info, _ := detail.(*messages.ErrorInfo); info.GetRetryAfter() == 0 || !strings.Contains(info.GetHint(), "use another server") {
+		t.Errorf("got %v", detail)
 	}
 }
 

@@ -63,3 +63,35 @@ func TestApplyMovesOnlyWhatBelongsToTheOldServer(t *testing.T) {
 		})
 	}
 }
+
+func TestApplyHandlesMissingAndUnusableFiles(t *testing.T) {
+	for name, c := range map[string]struct {
+		change                   func(dir string, p *Plan, files *trust.SecretFiles)
+		applied, renewed, secret bool
+	}{
+		"no place for old files": {func(dir string, _ *Plan, _ *trust.SecretFiles) {
+			os.WriteFile(filepath.Join(dir, damagedDir), nil, 0o600)
+		}, false, false, true},
+		"no shared folder":       {func(dir string, _ *Plan, f *trust.SecretFiles) { f.Shared = filepath.Join(dir, "missing", "secret") }, false, true, true},
+		"truncated secret":       {func(_ string, p *Plan, _ *trust.SecretFiles) { p.Secret = p.Secret[1:] }, false, true, true},
+		"network without secret": {func(_ string, p *Plan, _ *trust.SecretFiles) { p.Secret = nil }, true, true, false},
+		"lost secret":            {func(_ string, _ *Plan, f *trust.SecretFiles) { os.Remove(f.Own) }, true, true, true},
+		"lost identity":          {func(dir string, _ *Plan, _ *trust.SecretFiles) { os.Remove(filepath.Join(dir, "identity")) }, true, true, true},
+	} {
+		dir, secret := t.TempDir(), trust.NewSecret()
+		plan, files := &Plan{Successor: "new", Name: "a", Network: "net", Secret: secret.Bytes()}, trust.SecretFiles{Own: filepath.Join(dir, trust.SecretFile)}
+		d, err := identity.Open(dir, "a", "")
+		if err := errors.Join(err, secret.Replace(files.Own)); err != nil {
+			t.Fatal(err)
+		}
+		c.change(dir, plan, &files)
+		err = plan.Apply(dir, d, files)
+		if renewed := d.Identity().Node == "new"; (err == nil) != c.applied || renewed != c.renewed || exists(dir, trust.SecretFile) != c.secret {
+			t.Errorf("%s: got %v, renewed %t, secret %t", name, err, renewed, exists(dir, trust.SecretFile))
+		}
+		if c.applied && exists(plan.OldFiles(dir), "identity") == (name == "lost identity") {
+			t.Errorf("%s: the old files have the wrong identity", name)
+		}
+		d.Close()
+	}
+}

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +36,7 @@ func TestProof(t *testing.T) {
 		{"ahl", noQuorum, "l has not caught up"},
 		{"ahnx", noQuorum, "x does not respond"},
 		{"ahix", noQuorum, "x does not respond"},
+		{"ahn", noQuorum, "too few other servers have a vote"},
 		{"an", noQuorum, "too few other servers have a vote"},
 	} {
 		var groups [][]cluster.Server
@@ -48,6 +50,12 @@ func TestProof(t *testing.T) {
 		}
 		if got, problems := (survey{health: healths}).prove("a", parked, groups); got != c.want || problems != c.problems {
 			t.Errorf("%s: got %d (%s), want %d (%s)", c.groups, got, problems, c.want, c.problems)
+		}
+		verifiers := otherVoters("a", groups)
+		for id := range healths {
+			if want := id != "a" && id != "n" && strings.Contains(words, string(id)); slices.Contains(verifiers, id) != want {
+				t.Errorf("%s: the servers %v must verify their files", c.groups, verifiers)
+			}
 		}
 	}
 }

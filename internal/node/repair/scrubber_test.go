@@ -3,8 +3,12 @@ package repair
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -103,5 +107,87 @@ func TestAServerRestartsOnceBeforeItParks(t *testing.T) {
 	}
 	if c := ConditionOf(errors.Join(syscall.EIO, syscall.ENOSPC)); c != nil {
 		t.Errorf("an I/O error is the condition %v", c)
+	}
+	for err, want := range map[error]Cause{raftstore.ErrDiverged: Diverged, raftstore.ErrCorrupt: Damaged, raftstore.ErrLostState: Damaged} {
+		if got := ConditionOf(err).Cause; got != want {
+			t.Errorf("%v has the cause %d, want %d", err, got, want)
+		}
+	}
+	m := OpenMonitor(dir)
+	if m.current().Reason != c.Reason {
+		t.Errorf("after the restart, the suspicion is %v", m.current())
+	}
+	if err := m.clear(); err != nil || !m.Retry(c) {
+		t.Errorf("new damage after a cleared suspicion causes no restart: %v", err)
+	}
+	// Without a record, the server would restart forever.
+	if m.dir = filepath.Join(dir, damageFile); m.Retry(c) || m.clear() == nil || !m.Suspected() {
+		t.Error("a failure to write or delete the record was ignored")
+	}
+}
+
+func TestScrubSavesItsProgressAndCatchesUpWithoutABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		var saved []string
+		s := &Scrubber{Monitor: OpenMonitor(t.TempDir()), Log: slog.New(slog.NewTextHandler(&log, nil))}
+		// Each file takes half the time between two saves. File d also hangs for a minute.
+		s.Files = func() (files []raftstore.File, _ error) {
+			for _, path := range strings.Fields("a b c d e") {
+				files = append(files, raftstore.File{Path: path, Read: func(pace raftstore.Pace) error {
+					var p scrubProgress
+					readRecord(s.Monitor.dir, scrubFile, &p)
+					if saved = append(saved, p.After); path == "d" {
+						time.Sleep(time.Minute)
+					}
+					return errors.Join(pace(0), pace(30*minScrubRate))
+				}})
+			}
+			return files, nil
+		}
+		began, progress := time.Now(), new(scrubProgress)
+		if err := s.pass(t.Context(), progress); err != nil || time.Since(began) != 210*time.Second || fmt.Sprintf("%q", saved) != `["" "" "b" "b" "d"]` || log.Len() > 0 {
+			t.Errorf("got %v after %v, with the saved positions %q\n%s", err, time.Since(began), saved, &log)
+		}
+
+		progress.After = "d" // a resumed pass keeps its start, from which the next one is due
+		os.Mkdir(filepath.Join(s.Monitor.dir, scrubFile+".new"), 0o700)
+		if err := s.pass(t.Context(), progress); err != nil || !progress.Began.Equal(began) || !strings.Contains(log.String(), "cannot save") {
+			t.Errorf("got %v and %+v\n%s", err, progress, &log)
+		}
+
+		log.Reset()
+		ctx, stop := context.WithCancel(t.Context())
+		stop()
+		s.Opened = func() bool { return false }
+		s.Monitor.Suspect("", raftstore.ErrCorrupt)
+		s.Files, began = (&fakeDisk{}).files, time.Now()
+		if s.checkSuspicion(ctx); log.Len() > 0 || !s.Monitor.Suspected() || time.Since(began) > 0 {
+			t.Errorf("a stopped check took %v, and logged\n%s", time.Since(began), &log)
+		}
+	})
+}
+
+func TestFailedWriteKeepsTheRecord(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(Park(dir, "kept"), remove(filepath.Join(dir, "missing"), parkedFile)); err != nil {
+		t.Fatal(err)
+	}
+	unencodable := writeRecord(dir, parkedFile, func() {})
+	// A pipe accepts the data, but cannot sync it.
+	path := filepath.Join(dir, parkedFile+".new")
+	if err := syscall.Mkfifo(path, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pipe.Close()
+	if unsynced := Park(dir, "lost"); unencodable == nil || unsynced == nil {
+		t.Fatalf("got the errors %v and %v", unencodable, unsynced)
+	}
+	if got, err := Parked(dir), syncDir(path); fmt.Sprint(got) != "kept" || !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the record is %v, and syncing a missing folder returns %v", got, err)
 	}
 }

@@ -1,8 +1,10 @@
 package repair
 
 import (
+	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -40,5 +42,29 @@ func TestFilesAreVerifiedOnceForEachRepair(t *testing.T) {
 
 		d.faults = []error{raftstore.ErrCorrupt, raftstore.ErrCorrupt}
 		check("third", nil, 10, true)
+	})
+
+	// Repairs share a verification that has not begun.
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		d, opened := &fakeDisk{faults: []error{syscall.EIO}}, true
+		v := NewVerifier(&Scrubber{Monitor: OpenMonitor(t.TempDir()), Files: d.files, Opened: func() bool { return opened }, Log: slog.New(slog.NewTextHandler(&log, nil))})
+		first, second := v.request("first"), v.request("second")
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go v.Run(ctx)
+		time.Sleep(verificationLifetime)
+		if err := v.verify(ctx, "first"); first != second || !errors.Is(err, syscall.EIO) || len(d.read) != 2 {
+			t.Errorf("got %v after reading %v", err, d.read)
+		}
+		v.request("third") // succeeds
+		synctest.Wait()
+		opened = false
+		v.request("fourth") // is stopped
+		synctest.Wait()
+		stop()
+		if synctest.Wait(); strings.Count(log.String(), "scrub_failed") != 1 {
+			t.Errorf("only the first verification has failed, but the log is\n%s", &log)
+		}
 	})
 }
