@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -46,7 +47,10 @@ func TestOnlyDamageThatRemainsNeedsARepair(t *testing.T) {
 			s := &Scrubber{Monitor: OpenMonitor(t.TempDir()), Files: list,
 				Opened: func() bool { return true }, Log: slog.New(slog.NewTextHandler(&output, nil))}
 			s.Monitor.Suspect("log", damage)
-			s.checkSuspicion(t.Context())
+			began := time.Now()
+			if s.checkSuspicion(t.Context()); (time.Since(began) == 0) != c.confirmed { // only a repair must not wait
+				t.Errorf("%s: the check took %v", name, time.Since(began))
+			}
 			if suspected, confirmed := s.Monitor.Suspected(), s.Monitor.Condition() != nil; tried != c.tried || suspected != c.suspected || confirmed != c.confirmed {
 				t.Errorf("%s: tried %t, suspected %t, confirmed %t", name, tried, suspected, confirmed)
 			}
