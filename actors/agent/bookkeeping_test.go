@@ -57,8 +57,36 @@ func TestAgentActsOnlyOnChanges(t *testing.T) {
 			a.growWideSlots(on, a.wideGroups["q"])
 			a.tendWideSlots(on)
 			return a.reports.planned
-		}, changes[*agent]{"one call fewer": func(a *agent) { a.slots[slotKey{wideOf("p"), 0}].ledger.held-- }})
+		}, changes[*agent]{
+			"one call fewer": func(a *agent) { a.slots[slotKey{wideOf("p"), 0}].ledger.held-- },
+			"one is enough":  func(a *agent) { a.wideGroups["p"].job.environment.Concurrency = messages.MaxWindow },
+		})
 	}
+	oneBusySlot := func(s *stage) *agent {
+		a := stagedAgent(s)
+		on, a.opened = s, map[string]*openSlots{"p": {open: 16, least: 16, wanted: 17}}
+		a.addSlot("d", &job{opened: a.opened["p"]}).occupied.Store(1)
+		return a
+	}
+	idle, allOpen := func(a *agent) { clear(a.slots) }, func(a *agent) { a.opened["p"].wanted-- }
+	checkDecision(t, "it counts occupied slots again soon", oneBusySlot, func(a *agent) bool {
+		a.countOccupied(on)
+		time.Sleep(occupancyInterval)
+		return len(on.takeInbox()) > 0
+	}, changes[*agent]{"no call": idle, "all are open": allOpen})
+	checkDecision(t, "slots need not signal their calls", oneBusySlot, func(a *agent) bool {
+		a.countOccupied(on)
+		return a.opened["p"].watched.Load()
+	}, changes[*agent]{"no call": idle, "despite that, all are open": func(a *agent) { idle(a); allOpen(a) }})
+	checkDecision(t, "unused code", func(s *stage) *agent {
+		a := stagedAgent(s)
+		a.config.Environments, a.retired = new(fakeEnvironments), time.Now().Add(-retireEvery)
+		return a
+	}, func(a *agent) bool { a.retire(); return time.Since(a.retired) == 0 }, changes[*agent]{
+		"a later check":    func(a *agent) { a.retired = a.retired.Add(1) },
+		"no placement yet": func(a *agent) { a.latest.Store(nil) },
+		"the node stops":   func(a *agent) { a.stopping = true },
+	})
 	checkDecision(t, "processes", func(s *stage) *agent {
 		a, j := stagedAgent(s), &job{wide: new(wideGroup), terms: usual}
 		on = s
@@ -161,6 +189,9 @@ func TestNodeThatAwaitsItsCallsStopsOnlyWhenInterrupted(t *testing.T) {
 		if w.agents[lead1] = a; a.spacer != nil || old.spacer == nil {
 			t.Error("starts must be spaced unless the node has a test clock")
 		}
+		if got := a.CPUs(); got != (CPUs{}) || a.SharedProcesses() != 0 {
+			t.Errorf("a new agent reports %+v", got)
+		}
 		w.place("c1", on(1))
 		w.partition.run("hang", 1)
 		w.until("the call runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
@@ -192,17 +223,26 @@ func TestStoppedSlotRefusesReads(t *testing.T) {
 	})
 }
 
-func TestSlotRemembersALimitedNumberOfWrites(t *testing.T) {
+func TestSlotRemembersALimitedHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		method := func(id any, homeWait int64) *lease {
 			return &lease{start: &messages.Start{Kind: messages.FunctionKind_FUNCTION_READONLY_METHOD, ActorId: fmt.Sprint(id), HomeWait: homeWait, After: "earlier"}}
 		}
-		reads, h := new(slotReads), &home{queue: new(leaseQueue)}
+		reads, h, held := new(slotReads), &home{queue: new(leaseQueue)}, newLedger()
+		complete := func(l *lease) int {
+			a := attempt{call: messages.NewCallID(l.start.ActorId, 1, 0)}
+			held.take(a)
+			held.place(a, new(laneRef))
+			held.drop(a)
+			held.addRestart(a, "too late")
+			return len(held.lanes) + len(held.restarts)
+		}
 		for name, c := range map[string]struct {
 			add          func(*lease) (size int)
 			limit, after int
 		}{
 			"instances": {func(l *lease) int { reads.recordWrite(l, new(messages.Changes)); return len(reads.writes) }, maxInstanceWrites, 1},
+			"lanes":     {complete, maxRecent, maxRecent},
 			"states":    {func(l *lease) int { h.wrote(l, nil); return len(h.writes) }, maxWrites, maxWrites},
 			"waits":     {func(l *lease) int { h.queue.leases = []*lease{l}; h.noteReaderWait(new(Done)); return len(h.waits) }, maxWrites, 1},
 		} {

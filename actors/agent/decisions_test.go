@@ -35,13 +35,15 @@ func pooledJob(*stage) *job {
 
 func TestDecisionsAboutJobs(t *testing.T) {
 	checkDecision(t, "calls share processes", pooledJob, func(j *job) bool { return j.sharing() != nil }, changes[*job]{
-		"Celery":             func(j *job) { j.environment.App = messages.AppCelery },
-		"shell module":       func(j *job) { j.environment.Language = messages.Shell },
-		"shell command":      func(j *job) { j.environment.Shell = "true" },
-		"connection":         func(j *job) { j.environment.Language = messages.Builtin },
-		"no concurrency":     func(j *job) { j.environment.Concurrency = 0 },
-		"ordinary slot":      func(j *job) { j.kind = messages.SlotKind_SLOT_ORDINARY },
-		"despite a fraction": func(j *job) { j.kind, j.terms.size = messages.SlotKind_SLOT_ORDINARY, wholeCPU-1 },
+		"Celery":                     func(j *job) { j.environment.App = messages.AppCelery },
+		"shell module":               func(j *job) { j.environment.Language = messages.Shell },
+		"shell command":              func(j *job) { j.environment.Shell = "true" },
+		"connection":                 func(j *job) { j.environment.Language = messages.Builtin },
+		"no concurrency":             func(j *job) { j.environment.Concurrency = 0 },
+		"fenced":                     func(j *job) { j.lostAfter = 1 },
+		"a fraction that runs alone": func(j *job) { j.kind, j.terms.size = messages.SlotKind_SLOT_ALONE, 100 },
+		"ordinary slot":              func(j *job) { j.kind = messages.SlotKind_SLOT_ORDINARY },
+		"despite a fraction":         func(j *job) { j.kind, j.terms.size = messages.SlotKind_SLOT_ORDINARY, wholeCPU-1 },
 	})
 	checkDecision(t, "the first worker joins a pool", pooledJob, func(j *job) bool {
 		j.kind, j.terms.size = messages.SlotKind_SLOT_ALONE, 100
@@ -202,6 +204,7 @@ func TestDecisionsAboutCPUs(t *testing.T) {
 		"no worker":             func(w *cpuWorld) { w.stopped(w.claims["p"]) },
 		"a slot is queued":      func(w *cpuWorld) { w.queue = append(w.queue, w.claims["q"]) },
 		"its memory is in use":  func(w *cpuWorld) { w.claims["q"].state = claimBusy },
+		"despite no limit":      func(w *cpuWorld) { w.claims["p"].memory, w.claims["p"].worker = 0, false },
 		"despite a reservation": func(w *cpuWorld) { w.claims["p"].reserved, w.claims["q"].state = true, claimBusy },
 	})
 	checkDecision(t, "a slot yields", twoSlots("p takes", "q takes", "1s"), func(w *cpuWorld) bool { return w.mustYield(w.claims["p"], w.now) }, changes[*cpuWorld]{
@@ -212,6 +215,8 @@ func TestDecisionsAboutCPUs(t *testing.T) {
 		return w.claims["q"].share.clock > 0
 	}, changes[*cpuWorld]{
 		"a beat slot":            func(w *cpuWorld) { w.claims["p"].beat = true },
+		"it has left":            func(w *cpuWorld) { w.do("p leaves") },
+		"despite its wait":       func(w *cpuWorld) { w.do("p leaves"); w.claims["p"].state = claimWaiting },
 		"it has weight 0":        func(w *cpuWorld) { w.claims["p"].share.weight = 0 },
 		"despite both weights 0": func(w *cpuWorld) { w.claims["p"].share.weight, w.claims["q"].share.weight = 0, 0 },
 	})
@@ -249,6 +254,10 @@ func TestDecisionsAboutCPUs(t *testing.T) {
 		o.resize(16, time.Now())
 		return o.open > 16
 	}, changes[*openSlots]{"all are open": func(o *openSlots) { o.wanted = 16 }})
+	checkDecision(t, "fractional slots close", func(*stage) *openSlots { return &openSlots{open: 64, least: 16, needed: time.Now().Add(-closeAfter)} }, func(o *openSlots) bool {
+		o.resize(0, time.Now())
+		return o.open == 16
+	}, changes[*openSlots]{"they were needed later": func(o *openSlots) { o.needed = o.needed.Add(1) }})
 }
 
 // borrowedWorker is a worker for an older commit, whose memory was last measured a little too long ago.
@@ -302,5 +311,67 @@ func TestDecisionsAboutMethods(t *testing.T) {
 		"one was a retry":    func(m *mapReads) { m.start.Tries = 1 },
 		"one was a snooze":   func(m *mapReads) { m.start.Snoozes = 1 },
 		"it writes":          func(m *mapReads) { m.start.Kind = messages.FunctionKind_FUNCTION_METHOD },
+	})
+	type write struct{ homeWait, loadTime int64 }
+	checkDecision(t, "a write is remembered for reads", func(*stage) *write { return &write{loadTime: messages.SlowLoad.Milliseconds() + 1} }, func(w *write) bool {
+		reads := new(slotReads)
+		reads.recordWrite(&lease{start: &messages.Start{HomeWait: w.homeWait}}, &messages.Changes{LoadTime: w.loadTime})
+		return len(reads.writes) > 0
+	}, changes[*write]{
+		"a faster load":        func(w *write) { w.loadTime-- },
+		"despite a known home": func(w *write) { *w = write{homeWait: 1} },
+	})
+	checkDecision(t, "a leased method reads its maps from the partition", func(s *stage) *mapReads {
+		return &mapReads{seat: &seat{crew: s.crew, ledger: newLedger()}, start: &messages.Start{CommitsMaps: true}}
+	}, func(m *mapReads) bool {
+		result := make(chan error)
+		m.read("tag", &messages.MapRange{Key: "1"}, func(_ *messages.MapPage, err error) { result <- err })
+		return <-result == nil && len(m.seen) == 1
+	}, changes[*mapReads]{"the network is too old": func(m *mapReads) { m.start.CommitsMaps = false }})
+	checkDecision(t, "a call overtakes a read", func(*stage) *lease { return &lease{start: &messages.Start{Order: 1}} }, func(l *lease) bool {
+		return (&leaseQueue{leases: []*lease{{start: &messages.Start{Order: 2}, read: new(read)}}}).insert(l) == 0
+	}, changes[*lease]{"the same position": func(l *lease) { l.start.Order++ }})
+}
+
+func TestDecisionsOfAnOwner(t *testing.T) {
+	var on *stage
+	newOwner := func(s *stage) *owner {
+		on = s
+		return &owner{system: s.crew.system, workers: s, slot: s.Self(), worker: s.handle(true), fed: []work{{}}, begun: true}
+	}
+	checkDecision(t, "its worker can be exchanged", newOwner, func(o *owner) bool {
+		o.start(on)
+		return slices.ContainsFunc(on.takeInbox(), func(m any) bool { _, ok := m.(*loading); return ok })
+	}, changes[*owner]{
+		"a shared process":      func(o *owner) { o.env.Sharing = new(messages.Sharing) },
+		"it has loaded":         func(o *owner) { o.moved = on.handle(true).move() },
+		"despite a loading one": func(o *owner) { o.moved = on.handle(false).move() },
+	})
+	checkDecision(t, "it measures a new worker", newOwner, func(o *owner) bool {
+		o.worker.life = nil
+		o.ready(on)
+		return o.base > 0
+	}, changes[*owner]{
+		"a pooled process":   func(o *owner) { o.env.Sharing = &messages.Sharing{Processes: 1} },
+		"despite a fraction": func(o *owner) { o.env.Sharing = new(messages.Sharing) },
+	})
+	checkDecision(t, "a call has a time limit", func(s *stage) *work { on = s; return &work{limit: 1} }, func(w *work) bool {
+		o := newOwner(on)
+		o.fed = nil
+		o.feed(on, &feed{works: []work{*w}})
+		return o.disarm != nil || strings.HasSuffix(on.effects[0], "running true")
+	}, changes[*work]{"no limit": func(w *work) { w.limit = 0 }})
+	checkDecision(t, "an exit has interrupted a call", newOwner, func(o *owner) (interrupted bool) {
+		defer func() {
+			if _, exited := recover().(workerGone); exited {
+				interrupted = on.takeInbox()[0].(*gone).interrupted
+			}
+		}()
+		o.fail(on, Exited{})
+		return false
+	}, changes[*owner]{
+		"it has not started":  func(o *owner) { o.begun = false },
+		"it was recalled":     func(o *owner) { o.fed = nil },
+		"it may have expired": func(o *owner) { o.fence = time.Now() },
 	})
 }

@@ -95,3 +95,9 @@ func TestUploadDelaysOnlyTheOutcomesOfItsSlotOrChain(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartsAndTagsCountTowardsTheSizeOfACommand(t *testing.T) {
+	if got := weight(&messages.Complete{Restarts: []string{"a", "bc"}, SetTags: []string{"d=ef"}}); got != 7 {
+		t.Errorf("got %d bytes, want 7", got)
+	}
+}

@@ -215,6 +215,10 @@ func (s *slotScript) show(what string) any {
 	switch what {
 	case "state":
 		return cmp.Or(s.crew.cpus.slotStates()["self"].State, "unused")
+	case "call": // for which the slot has requested a CPU
+		return callName(s.seat.claim.call[:])
+	case "reads":
+		return s.seat.reads.waiting.Load()
 	case "asking":
 		return s.seat.cpus.asking.Load()
 	case "occupied":

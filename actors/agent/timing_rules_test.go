@@ -83,5 +83,8 @@ func TestSharedProcessesClaimOnlyTheCPUsThatTheyCanUse(t *testing.T) {
 		if s.release(); s.scheduler.scheduler.free != 8*wholeCPU {
 			t.Error("a CPU is still claimed after the release")
 		}
+		if _, claimed := s.sample(&job{processor: "p", processes: 3}); !claimed {
+			t.Error("the group's other slots do not claim the CPU again")
+		}
 	})
 }

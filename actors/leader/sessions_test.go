@@ -38,6 +38,11 @@ func TestStalledLeaderWaitsOnceMoreForKeepAlives(t *testing.T) {
 			}
 		}
 	}
+	s := newSessions()
+	s.watch(name, start)
+	if s.gone(&nodeGone{"a", 1, true}, start); len(s.due(start)) != 1 {
+		t.Error("a dead node that has never reached this leader is not due immediately")
+	}
 }
 
 func TestOnlyTheLeadersOwnLiveSessionHasTheLongTimeout(t *testing.T) {
