@@ -50,7 +50,7 @@ func TestWriteWaitsWhileTheNetworkMayBeForming(t *testing.T) {
 		a.matches(await(3, founding), "is forming")
 
 		a.Replicas.Get(messages.Meta).Progress.Reached.Store(false)
-		a.fail("catch up")
+		a.fail("catch up with 0")
 		a.matches(await(3, a.Self), "has not caught up")
 		a.on("read index", func(ctx context.Context, _ int64) error { return a.gate(3).Begin(ctx, messages.FeatureLevel) })
 		a.matches(await(3, a.Self), "is forming") // the mark arrives with the catch-up

@@ -74,7 +74,7 @@ func TestDrainedLeaderTransfersOnlyToAFitVoter(t *testing.T) {
 }
 
 func TestModelDecidesRequestsOnlyAfterEveryStepOfTheCatchUp(t *testing.T) {
-	for _, fault := range []string{"read index", "catch up", "set flow.floor"} {
+	for _, fault := range []string{"read index", "catch up with 0", "set flow.floor"} {
 		withServers(t, 1, messages.FeatureLevel, func(a *virtualServer, _ []*virtualServer) {
 			c := &controller.CatchUp{Model: a.Model, Replicas: a.Replicas, Router: a.router, Rollback: a.rollbackGuard(true, new(countingPeers)), Kick: func() {}}
 			rep := &replica.Replica{Group: a.store.Group(messages.Meta)}
@@ -92,6 +92,14 @@ func TestModelDecidesRequestsOnlyAfterEveryStepOfTheCatchUp(t *testing.T) {
 			a.expect(0, "votes again")
 			c.ResumeAlone(ctx, rep)
 			a.equal("settled, and resumed after a stop", []bool{rep.Progress.Settled.Load(), rep.Progress.Resumed.Load()}, "[true false]")
+
+			rep = &replica.Replica{Group: a.store.Group(1)}
+			a.Replicas.Add(rep)
+			a.fail("catch up with 1")
+			ctx, stop = context.WithTimeout(a.t.Context(), time.Second)
+			defer stop()
+			c.Run(ctx, rep)
+			a.equal("a partition is current before its goal", rep.Current(), false)
 		})
 	}
 }

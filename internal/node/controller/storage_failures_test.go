@@ -29,7 +29,7 @@ func TestPurgeIsNotReportedWhileAStepFails(t *testing.T) {
 	for fault, c := range map[string]struct{ dropDamage, log string }{
 		"set flow.last-purge": {"^<nil>$", "purge_started"},
 		"list replicas":       {"", "cannot list replicas"},
-		"propose":             {"^cannot append", "cannot append"},
+		"propose":             {"^cannot append", "cannot append.*" + failtest.Err.Error()},
 		"report index":        {"^cannot append", "did not report the entry's index"},
 		"flush":               {"^cannot take a snapshot", "BackupStatus"},
 	} {
@@ -182,7 +182,7 @@ func TestPackerRetriesUntilEveryCommitIsStored(t *testing.T) {
 }
 
 func TestSweeperKeepsAllCodeIfACheckFails(t *testing.T) {
-	for _, fault := range []string{"", "read index", "catch up", "query", "propose", "hang"} {
+	for _, fault := range []string{"", "read index", "catch up with 0", "query", "propose", "hang"} {
 		withServers(t, 1, messages.FeatureLevel, func(a *virtualServer, _ []*virtualServer) {
 			store := &codestore.Store{Model: a.Model, Router: a.router}
 			for _, name := range []string{"p", "q"} {
@@ -204,7 +204,7 @@ func TestSweeperKeepsAllCodeIfACheckFails(t *testing.T) {
 			case "hang":
 				a.hang("query")
 				output = nil
-			case "catch up":
+			case "catch up with 0":
 				wait, output = wait+10*time.Minute, []string{"error=\"wait"}
 			}
 			a.expect(wait, output...)

@@ -2,6 +2,7 @@ package controller_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 
@@ -88,12 +89,12 @@ func (g hookedGroup) Propose(ctx context.Context, c messages.Command) (messages.
 	return result, index, err
 }
 
-// ReadIndex returns an index that no replica reaches if the operation "catch up" fails for the model.
+// ReadIndex returns an index that no replica reaches if the operation "catch up with GROUP" fails.
 func (g hookedGroup) ReadIndex(ctx context.Context) (uint64, error) {
 	if err := g.disk.check(ctx, "read index"); err != nil {
 		return 0, err
 	}
-	if g.id == messages.Meta && g.disk.check(ctx, "catch up") != nil {
+	if g.disk.check(ctx, fmt.Sprintf("catch up with %d", g.id)) != nil {
 		return 1 << 40, nil
 	}
 	return g.Group.ReadIndex(ctx)

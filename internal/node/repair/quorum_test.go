@@ -58,4 +58,13 @@ func TestProof(t *testing.T) {
 			}
 		}
 	}
+
+	// A stable order keeps the same obstacle from being logged again.
+	s := survey{names: map[messages.NodeID]string{}}
+	for id := range healths {
+		s.names[id] = string(id)
+	}
+	if got := s.missing("a"); len(got) != len(healths)-1 || !slices.IsSorted(got) {
+		t.Errorf("the missing servers are %q", got)
+	}
 }
