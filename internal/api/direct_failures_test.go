@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -37,21 +40,28 @@ func TestDirectRequestsReportPanicsAndOverload(t *testing.T) {
 }
 
 func TestDirectRequestsEnterOnlyWhileTheAPIIsServed(t *testing.T) {
-	d := new(direct)
-	expect := func(when string, want bool) {
-		if entered := d.enter() != nil; entered != want {
-			t.Fatalf("%s: got %t", when, entered)
-		} else if entered {
-			d.running.Done()
+	synctest.Test(t, func(t *testing.T) {
+		d := new(direct)
+		expect := func(when string, want bool) {
+			if entered := d.enter() != nil; entered != want {
+				t.Fatalf("%s: got %t", when, entered)
+			} else if entered {
+				d.running.Done()
+			}
 		}
-	}
-	expect("before the start", false)
-	stop := d.open(t.Context())
-	expect("after the start", true)
-	stop()
-	expect("after the stop", false)
-	stopping, cancel := context.WithCancel(t.Context())
-	defer d.open(stopping)()
-	cancel()
-	expect("during the stop", false)
+		expect("before the start", false)
+		stop := d.open(t.Context())
+		expect("after the start", true)
+		d.enter()
+		var completed atomic.Bool
+		time.AfterFunc(time.Second, func() { completed.Store(true); d.running.Done() })
+		if stop(); !completed.Load() {
+			t.Error("the stop did not wait for a request")
+		}
+		expect("after the stop", false)
+		stopping, cancel := context.WithCancel(t.Context())
+		defer d.open(stopping)()
+		cancel()
+		expect("during the stop", false)
+	})
 }

@@ -35,6 +35,7 @@ func TestAnIndexIsUnavailableUntilItIsBuiltAndRemainsUntilItIsPruned(t *testing.
 	s.onQuery(func(*messages.QueryRequest) error { return nil })
 
 	bySKU := fmt.Sprintf(find, "shop.Cart", "sku", "")
+	s.expect("Actors/Find", `{"rows": -1, `+bySKU[1:], 400, "rows")
 	s.FeatureLevel = messages.LevelIndexes - 1
 	s.expect("Actors/Find", bySKU, 400, "upgrade required")
 	s.FeatureLevel = messages.LevelIndexes

@@ -340,7 +340,7 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 
 	// The holder does not learn the cause of an internal error, so only that is logged.
 	shop{s.Server}.onQuery(func(*messages.QueryRequest) error { return io.ErrUnexpectedEOF })
-	if w = s.request(s.Within(), watcher, "GET", ""); w.Code != 500 || strings.Contains(w.Body.String(), "EOF") || s.failures.Load() != 1 {
+	if w = s.request(s.Within(), watcher, "GET", ""); w.Code != 500 || w.Header().Get("Retry-After") == "" || strings.Contains(w.Body.String(), "EOF") || s.failures.Load() != 1 {
 		t.Errorf("got %d %s, and logged %d errors", w.Code, w.Body, s.failures.Load())
 	}
 }

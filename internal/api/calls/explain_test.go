@@ -40,12 +40,13 @@ func TestAnExplanationAddsWhatThePartitionCannotKnow(t *testing.T) {
 		lost   uint32
 		want   string // the state, cause and text; the partition's text is "…"
 	}{
-		"running":            {given: "running running a", want: "running running …"},
-		"no node":            {given: "running running", slots: slots("waiting", 0, theCall.String()), want: "running running …"},
-		"unknown node":       {given: "running running b", slots: slots("waiting", 0, theCall.String()), want: "running running …"},
-		"busy worker":        {given: "running running a", slots: slots("busy", 0, theCall.String()), want: "running running …"},
-		"leased":             {given: "running leased a", slots: slots("waiting", 0, theCall.String()), want: "running leased …"},
-		"loading worker":     {given: "running running a", slots: slots("waiting", 0, theCall.String()), want: "queued starting a worker is starting on node a; the call will run in the first worker there that is loaded and free"},
+		"running":      {given: "running running a", want: "running running …"},
+		"no node":      {given: "running running", slots: slots("waiting", 0, theCall.String()), want: "running running …"},
+		"unknown node": {given: "running running b", slots: slots("waiting", 0, theCall.String()), want: "running running …"},
+		"busy worker":  {given: "running running a", slots: slots("busy", 0, theCall.String()), want: "running running …"},
+		"leased":       {given: "running leased a", slots: slots("waiting", 0, theCall.String()), want: "running leased …"},
+		"loading worker": {given: "running running a", slots: append(slots("waiting", 0, theCall.String()), &messages.SlotInfo{ProcessorId: shopID, LacksResource: "gpu"}),
+			want: "queued starting a worker is starting on node a; the call will run in the first worker there that is loaded and free"},
 		"stuck":              {given: "running running go", slots: stuck(theCall.String()), want: "running running " + ignores},
 		"stuck, cancelled":   {given: "cancelled ended go", slots: stuck(theCall.String()), want: "cancelled ended …; " + ignores},
 		"stuck, finished":    {given: "finished ended go", slots: stuck(theCall.String()), want: "finished ended …"},

@@ -32,6 +32,7 @@ type scriptedNetwork struct {
 	response *messages.QueryResponse
 	slots    []*messages.SlotInfo
 	failures *failtest.Run
+	queries  []*messages.QueryRequest
 }
 
 // newScriptedNetwork has these objects:
@@ -95,7 +96,8 @@ func (n *scriptedNetwork) Level() uint32 { return n.level }
 
 func (*scriptedNetwork) ReadIndex(context.Context, messages.GroupID) (uint64, error) { return 1, nil }
 
-func (n *scriptedNetwork) Query(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) {
+func (n *scriptedNetwork) Query(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	n.queries = append(n.queries, q)
 	return failtest.Get(n.failures, "Query", func() (*messages.QueryResponse, error) { return proto.CloneOf(n.response), nil })
 }
 

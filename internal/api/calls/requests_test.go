@@ -49,6 +49,11 @@ func TestRequestsAreAcceptedUpToTheirLimits(t *testing.T) {
 			t.Errorf("%s: got %v at the limit, and %v beyond it", name, at, beyond)
 		}
 	}
+	n.level = messages.FeatureLevel
+	retried, err := s.RetryCalls(t.Context(), connect.NewRequest(&messages.RetryCallsRequest{Ids: []string{id, "no ID"}}))
+	if err != nil || retried.Msg.Calls[0].Error != nil || !errors.Is(retried.Msg.Calls[1].Error.Err(), messages.Invalid) {
+		t.Errorf("one invalid ID: got %v, %v", retried, err)
+	}
 }
 
 func TestFiltersSelectWorkflowsOrDurableCalls(t *testing.T) {
@@ -109,6 +114,26 @@ func TestLogsAreParsedOnRequest(t *testing.T) {
 		response, err := n.service(false).Logs(t.Context(), connect.NewRequest(&messages.LogsRequest{Id: theCall.String(), Parse: parse}))
 		if err != nil || response.Msg.Logs[0].Text != line || len(response.Msg.Logs[0].Marks) != marks {
 			t.Errorf("got %v, %v, want %d marks", response, err, marks)
+		}
+	}
+}
+
+func TestListsReadOnlyWhatTheyNeed(t *testing.T) {
+	n := newScriptedNetwork(t, &messages.Processor{Concurrency: 1})
+	s, later := n.service(false), FormatPageToken(PageToken{1: "9"})
+	n.response.Page = &messages.CallPage{Calls: []*messages.Call{{Id: theCall.Bytes(), Seq: 8}}, Next: behind(8)}
+	// Only a first page waits for the leader's index. A list that skips most calls does not read ahead.
+	for m, want := range map[*messages.ListCallsRequest]int{{}: 2, {PageToken: later}: 2, {Roots: true}: 1, {NoSteps: true}: 1} {
+		n.queries, m.Rows = nil, 1
+		if page, err := s.ListCalls(t.Context(), connect.NewRequest(m)); err != nil || len(page.Msg.Calls) != 1 || len(n.queries) != want || (n.queries[0].Index > 0) != (m.PageToken == "") {
+			t.Errorf("%v: sent %v, and got %v", m, n.queries, err)
+		}
+	}
+	// A search for an error skips finished calls, unless it selects states itself.
+	for m, want := range map[*messages.FindCallsRequest]int{{}: 0, {PageToken: later}: 0, {Type: "E"}: 7, {Type: "E", Unfinished: true}: 0, {Type: "E", States: []string{"failed"}}: 1} {
+		n.queries, m.Rows = nil, 1
+		if _, err := s.FindCalls(t.Context(), connect.NewRequest(m)); err != nil || len(n.queries[0].GetFind().List.States) != want || (n.queries[0].Index > 0) != (m.PageToken == "") {
+			t.Errorf("%v: sent %v, and got %v", m, n.queries, err)
 		}
 	}
 }

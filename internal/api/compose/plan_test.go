@@ -73,8 +73,8 @@ func TestOnlyANewExpiryWarnsAboutExistingActors(t *testing.T) {
 		warns    bool
 	}{{"expire: 2h", false}, {"expire: 1h", true}, {"expire: 1h, retries: 2", false}, {"expire: 0s", false}} {
 		p := m.compose(&messages.ComposeRequest{Text: "processors:\n  - {name: shop, gitrepo: file:///shop, module: shop, sockets: {Cart.add: {" + c.settings + "}}}\n"})
-		if strings.Contains(strings.Join(p.Warnings, "\n"), "existing actors") != c.warns {
-			t.Errorf("%s: the warnings are %q", c.settings, p.Warnings)
+		if strings.Contains(strings.Join(p.Warnings, "\n"), "existing actors") != c.warns || p.Position.GetIndex() != m.index {
+			t.Errorf("%s: got the warnings %q at %v", c.settings, p.Warnings, p.Position)
 		}
 	}
 }

@@ -57,4 +57,9 @@ func TestTheDocumentHasTypes(t *testing.T) {
 	if want := `"tags":{"anyOf":[{"items":{"type":"string"},"type":"array"},{"type":"null"}]}`; err != nil || !strings.Contains(string(text), want) {
 		t.Errorf("the schema is %s, %v", text, err)
 	}
+	for kind, want := range map[messages.FunctionKind]string{messages.FunctionKind_FUNCTION_METHOD: `["respond-async"]`, messages.FunctionKind_FUNCTION_READONLY_METHOD: `["respond-async","read"]`} {
+		if text, err := json.Marshal(function{kind: kind}.preferParameter()); err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("the preferences of a %v are %s, %v", kind, text, err)
+		}
+	}
 }

@@ -104,6 +104,9 @@ func TestEachToolHasOneFunctionThatAModelCanCall(t *testing.T) {
 			t.Errorf("with the run tags %s, got %s", tags, got)
 		}
 	}
+	if tags, err := runTags(http.Header{runTagHeader: {"a=1, ,"}}); err != nil || len(tags) != 1 {
+		t.Errorf("empty fields became the tags %q, %v", tags, err)
+	}
 }
 
 func TestAPendingToolCallCountsOnlyFailedAttempts(t *testing.T) {

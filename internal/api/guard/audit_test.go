@@ -31,18 +31,21 @@ func TestEachAuditedChangeNamesItsRequester(t *testing.T) {
 }
 
 func TestARepeatedEditIsRecordedOnlyIfNoNodeHasRecordedIt(t *testing.T) {
+	by := &messages.By{User: "ann"}
 	for _, c := range []struct{ repeated, recorded, want bool }{{false, false, true}, {false, true, true}, {true, false, true}, {true, true, false}} {
 		g, m := newCartGuard(t)
-		g.catchUp(t.Context())
-		if c.recorded {
-			m.missed = []proto.Message{&messages.RecordEdit{Kind: messages.Kind_KIND_SOCKET, Name: "shop.Cart.add", Field: "edited"}}
+		if g.catchUp(t.Context()); c.recorded {
+			m.missed = []proto.Message{&messages.RecordEdit{Kind: messages.Kind_KIND_SOCKET, Name: "shop.Cart.add", Field: "edited", By: by}}
+		}
+		if !c.repeated { // even a record that this node has does not count
+			m.apply(m.missed...)
 		}
 		proposed := false
-		g.config.Propose = func(context.Context, proto.Message) (*messages.Reply, error) {
-			proposed = true
-			return new(messages.Reply), nil
+		g.config.Propose = func(_ context.Context, record proto.Message) (*messages.Reply, error) {
+			proposed = record.(*messages.RecordEdit).By == by
+			return nil, messages.Unavailable
 		}
-		if err := g.RecordOnce(t.Context(), "shop.Cart.add", "edited", "", c.repeated); err != nil || proposed != c.want {
+		if err := g.RecordOnce(context.WithValue(t.Context(), byKey{}, by), "shop.Cart.add", "edited", "", c.repeated); (err != nil) != c.want || proposed != c.want {
 			t.Errorf("%+v: got %t, %v", c, proposed, err)
 		}
 	}

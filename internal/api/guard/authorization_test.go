@@ -20,10 +20,11 @@ func TestANeedCanDependOnTheStoredObjectAlone(t *testing.T) {
 }
 
 func TestAMethodThatMustFilterItsResponseCannotReturnACall(t *testing.T) {
-	g, _ := newCartGuard(t)
+	g, m := newCartGuard(t)
 	for procedure, want := range map[string]error{messagesconnect.TasksGetCallProcedure: nil, messagesconnect.TasksListCallsProcedure: messages.Denied} {
-		if err := g.trim(t.Context(), procedure, new(identity), new(messages.CallInfo)); !errors.Is(err, want) {
-			t.Errorf("%s: got %v, want %v", procedure, err, want)
+		before := m.views // other methods return calls so often that they must not read the model
+		if err := g.trim(t.Context(), procedure, new(identity), new(messages.CallInfo)); !errors.Is(err, want) || want == nil && m.views > before {
+			t.Errorf("%s: got %v after %d reads, want %v", procedure, err, m.views-before, want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestNewFieldsAreStoredFromTheirFeatureLevelOn(t *testing.T) {
-	for level := uint32(messages.LevelTokenParents - 1); level <= messages.FeatureLevel; level++ {
+	for level := uint32(messages.LevelAccounts - 1); level <= messages.FeatureLevel; level++ {
 		m := &cartModel{t: t}
 		m.state, m.changed = kv.NewMap(), make(chan struct{})
 		node := &messages.NodeInfo{Id: "a", Name: "a", Boot: 1, FeatureLevel: level}
@@ -37,7 +37,7 @@ func TestNewFieldsAreStoredFromTheirFeatureLevelOn(t *testing.T) {
 
 		parent := &messages.Object{Name: "parent", Spec: &messages.Object_Token{Token: &messages.Token{Privileges: []string{"RUN_TASK"}}}}
 		_, err := service{g}.issue(t.Context(), &user{object: new(messages.Object)}, parent, new(messages.AddTokenRequest), apiToken)
-		if err != nil || (token.Parent == parent.Name) != (level >= messages.LevelTokenParents) {
+		if err != nil || (token.Parent == parent.Name) != (level >= messages.LevelTokenParents) || token.Sliding != (level >= messages.LevelAccounts) {
 			t.Errorf("level %d: stored the token %v, %v", level, token, err)
 		}
 	}

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -37,6 +38,9 @@ func TestExternalCodeRunsAndReadsOnlyItsOwnSockets(t *testing.T) {
 			}
 		}
 	}
+	if g.has(t.Context(), who, access.Need{Any: []access.Right{"DELETE_PROCESSOR"}, Kind: messages.Kind_KIND_PROCESSOR, Name: "p"}) == nil {
+		t.Error("the code can delete its processor")
+	}
 	if !who.bound.readsActorsOf("p") || who.bound.readsActorsOf("other") {
 		t.Error("the code must read exactly its own actors")
 	}
@@ -60,6 +64,11 @@ func TestACallerBelongsToTheProcessorsThatItsPermissionsName(t *testing.T) {
 		if got := (SocketCaller{accountOf(functionsOf, &messages.Object{Id: id}, "READ_SOCKET")}).Names(shop); got != (id == "p") {
 			t.Errorf("the functions of %s: got %t", id, got)
 		}
+	}
+	g, m := newCartGuard(t)
+	admin := g.SocketCaller(context.WithValue(t.Context(), callerKey{}, new(caller)))
+	if admin.Names(shop) || !admin.MayRun(m.state, shop) || m.missed != nil {
+		t.Error("an admin must belong to no processor, run everything, and be checked against the latest model")
 	}
 }
 

@@ -39,6 +39,9 @@ func TestAScopedTokenNeedsItsKeyAndEveryBit(t *testing.T) {
 	if decodeClaims(make([]byte, 32), token) != nil || decodeClaims(nil, token) != nil {
 		t.Error("another key decodes the token")
 	}
+	if again, _ := testClaims.encode(testKey); again == token {
+		t.Error("two tokens have the same nonce")
+	}
 	if token, err := testClaims.encode(nil); err == nil {
 		t.Errorf("created %s without a key", token)
 	}

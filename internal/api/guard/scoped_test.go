@@ -147,7 +147,7 @@ func TestAHolderActsAsItsCreatorUntilEitherLosesAccess(t *testing.T) {
 				t.Fatalf("%s: %v", name, err)
 			}
 			err = holder.Serve(t.Context(), "add", func(ctx context.Context) error {
-				if who, err := g.identify(g.now(), known(ctx)); err != nil || who.Name != c.user || (who.bound != nil && who.bound.runsOwn) != c.external {
+				if who, err := g.identify(g.now(), known(ctx)); err != nil || who.Name != c.user || who.mayAll() == (c.user == "processor shop") || (who.bound != nil && who.bound.runsOwn) != c.external {
 					t.Errorf("%s: the holder acts as %+v, %v", name, who, err)
 				}
 				if c.lasts == revocation {
@@ -255,6 +255,11 @@ func TestScopedTokensNeedAKeyACreatorAndACurrentModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		holder.Watch, holder.Processor = true, m.processor
+		ctx, cancel := context.WithCancel(t.Context())
+		if err := holder.Serve(ctx, "", func(context.Context) error { cancel(); return nil }); err != nil {
+			t.Errorf("a request that completed as its client left: %v", err)
+		}
 		first, _ := g.identify(g.now(), holder.caller)
 		m.failFrom = 1
 		if again, err := g.identify(g.now(), holder.caller); err != nil || again != first {
@@ -279,5 +284,14 @@ func TestAScopeHasOnlyTheMethodsOfItsClass(t *testing.T) {
 		if got := scope.isSocketOf(&messages.Object{Spec: &messages.Object_Socket{Socket: socket}}, "add"); got != want {
 			t.Errorf("%v: got %t", socket, got)
 		}
+	}
+	// Of several sockets, it uses the one that clients call.
+	g, m := newCartGuard(t)
+	usual := m.missed[0].(*messages.Create).Object
+	alias := proto.CloneOf(usual)
+	alias.Id, alias.Name, scope.Processor = "00000000-0000-4000-8000-000000000001", "alias", m.processor
+	m.apply(&messages.Create{Object: alias})
+	if g.catchUp(t.Context()); scope.findSocket(m.state, "shop.Cart", "add") != usual.Id {
+		t.Error("the scope uses another socket")
 	}
 }

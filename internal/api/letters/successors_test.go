@@ -24,7 +24,15 @@ func TestARedriveTriesASuccessorOnlyForAStoredCallOfAFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Must(messages.Meta, &messages.Delete{Kind: messages.Kind_KIND_SOCKET, Name: "sample.fails", Force: true})
+	if _, err := s.Tasks.EditDead(s.Within(), connect.NewRequest(&messages.EditDeadRequest{Id: failed.Id, Data: "[]"})); err != nil {
+		t.Errorf("editing a letter without a socket: %v", err)
+	}
 	s.Create(&messages.Object{Name: "sample.fails", Kind: messages.Kind_KIND_SOCKET, Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "proc1", Queue: "q", Task: "fails"}}})
+
+	recent, err := s.Run(&messages.RunRequest{Socket: "sample.fails"})
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	const injected = "injected failure"
 	for name, c := range map[string]struct {
@@ -38,6 +46,7 @@ func TestARedriveTriesASuccessorOnlyForAStoredCallOfAFunction(t *testing.T) {
 		"removed record":    {id: failed.Id, read: messages.Gone, want: messages.ErrorKind_NOT_FOUND},
 		"unreadable record": {id: failed.Id, read: messages.Unavailable, want: messages.ErrorKind_UNAVAILABLE},
 		"failed redrive":    {id: failed.Id, again: messages.Unavailable, tries: true},
+		"existing socket":   {id: recent.Id, read: messages.Exhausted},
 		"workflow":          {id: workflow.Id, want: messages.ErrorKind_NOT_FOUND},
 	} {
 		var none messages.KindError

@@ -57,6 +57,9 @@ func TestEachKindOfErrorHasItsCode(t *testing.T) {
 	if info := InfoOf(t.Context(), nil); info != nil {
 		t.Errorf("a success has the error %v", info)
 	}
+	if info := InfoOf(t.Context(), messages.Errorf(messages.Invalid, "run", "\xc3", "\xc3").WithHint("\xc3")); info.Subject+info.Reason+info.Hint != "\uFFFD\uFFFD\uFFFD" {
+		t.Errorf("part of a character became %v", info)
+	}
 }
 
 func TestNodeThatStopsSaysSo(t *testing.T) {

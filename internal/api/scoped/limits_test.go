@@ -56,6 +56,15 @@ func TestOnlyUnusedQuotasAreDropped(t *testing.T) {
 		t.Error("wrong quotas after two days")
 	}
 
+	// Quotas are dropped only once a minute, because that examines all of them.
+	l.quotas[quotaKey{subject: "old"}] = new(quota)
+	for _, step := range []time.Duration{idleTTL - 1, 1} {
+		now = now.Add(step)
+		if of("streaming"); (l.quotas[quotaKey{subject: "old"}] == nil) != (step == 1) {
+			t.Errorf("wrong quotas after another %v", step)
+		}
+	}
+
 	// Abandoned calls are forgotten early only beyond the limit of quotas.
 	l.quotas, abandoned = map[quotaKey]*quota{}, &quota{refilled: now, uses: map[string]use{"key": {call: "id"}}}
 	for i := range maxQuotas {

@@ -48,6 +48,7 @@ func TestSilentStreamsSendHeartbeats(t *testing.T) {
 		"backup":          {[]proto.Message{&messages.BackupPiece{Data: []byte("x")}}, &messages.BackupPiece{}},
 		"finished follow": {[]proto.Message{&messages.LogPiece{}, &messages.LogPiece{Call: &messages.CallInfo{}}}, nil},
 		"export":          {[]proto.Message{&messages.ExportPiece{Actors: []byte("x")}}, &messages.ExportPiece{}},
+		"finished export": {[]proto.Message{&messages.ExportPiece{}, &messages.ExportPiece{Summary: &messages.ExportSummary{}}}, nil},
 		"finished backup": {[]proto.Message{&messages.BackupPiece{}, &messages.BackupPiece{Last: true}}, nil},
 		"not started":     {nil, nil},
 	} {
