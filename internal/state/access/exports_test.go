@@ -1,6 +1,7 @@
 package access
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -12,7 +13,7 @@ func TestOnlyTheExportOfOneClassNeedsNoGlobalPermission(t *testing.T) {
 	for m, want := range map[*messages.ExportDataRequest]string{
 		{Class: class}: class, {}: "", {Class: class, All: true}: "", {Class: class, Tag: "a=b"}: "", {Class: class, Ids: []string{"1"}}: "",
 	} {
-		if needs := exportData(m); len(needs) != 1 || needs[0].Class != want || want == "" && needs[0].Name != "" {
+		if needs := exportData(m); len(needs) != 1 || needs[0].Class != want || want == "" && !reflect.DeepEqual(needs[0], everywhere(readSocket)) {
 			t.Errorf("%v needs %+v", m, needs)
 		}
 	}

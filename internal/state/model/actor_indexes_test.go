@@ -172,3 +172,26 @@ func TestRecoveryResendsIndexes(t *testing.T) {
 	w.state.Commit(over)
 	w.wantIndexes("email!")
 }
+
+func TestIndexesFollowTheCurrentCodeOnly(t *testing.T) {
+	w := withCarts(t, false)
+	declare := func(format string) *messages.Manifest {
+		m := w.indexedManifest("index=a")
+		m.Functions[0].StateSchema = `{"x-open":true,"properties":{"a":{"format":"` + format + `"}}}`
+		return m
+	}
+	w.startCart("v2-a", declare("decimal"))
+	w.startCart("v2-b", declare("decimal"))
+	w.startCart("v3-a", declare("date-time"))
+	w.equal("the type during a rollout", Indexes(w.state, w.processor("shop").Id)[0].ValueType, messages.IndexDecimal)
+
+	module := processor("p", 2)
+	module.Functions = declare("").Functions
+	w.do(module)
+	w.starts()
+	w.set("p", &messages.Processor{ResolvedCommit: "c2"}, "processor.resolved_commit")
+	w.equal("the loader during an update", Indexes(w.state, module.Object.Id)[0].Loader.Commit, "c1")
+	w.starts()
+	w.equal("the loader after it", Indexes(w.state, module.Object.Id)[0].Loader.Commit, "c2")
+	w.ignores(&messages.PruneIndexes{Processor: "p"}, &messages.PruneLimits{Processor: "p"})
+}

@@ -127,6 +127,10 @@ func TestRejectedManifestChangesNothing(t *testing.T) {
 	if o := w.processor("shop"); o.Status != Failed || !strings.Contains(o.Message, "already used by processor other") {
 		t.Errorf("the processor is %s: %s", o.Status, o.Message)
 	}
+	w.mentions("the hint", w.processor("shop").Message, "or use --prefix NAME")
+	w.pushApp("c2", false)
+	w.reportsApp(&messages.Manifest{Functions: functionsNamed(""), Revision: w.manifest(1).Revision})
+	w.mentions("a function without a name", w.processor("shop").Message, `""`)
 }
 
 func TestInvalidVariablesAreRejected(t *testing.T) {
@@ -178,4 +182,25 @@ func TestSocketsOfAServingAppMatchItsManifest(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestOnlySocketsThatTheCodeHasDroppedNeedPruning(t *testing.T) {
+	w := withApp(t)
+	first := w.manifest(1, "a.f")
+	first.Sockets = append(first.Sockets, &messages.AppSocket{Name: "alias", Socket: first.Sockets[0].Socket})
+	w.reportsApp(first)
+	w.do(socket("own", "shop", "shop", "a.f"))
+	w.pushApp("c2", false)
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.mentions("without --prune", w.processor("shop").Message, "existing sockets: alias")
+	w.pushApp("c2", true)
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.acknowledge(1)
+	w.wantApp("c2", "a.f own")
+
+	w = expecting(t)
+	w.play("expect x; git wait_for_code:0")
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.wantApp("c1", "a.f x")
+	w.equal("the status with an expected socket", w.processor("shop").Status, Running)
 }

@@ -72,3 +72,39 @@ func TestAuditRecordsTheRequestedCommit(t *testing.T) {
 		t.Errorf("the latest first: %q", got)
 	}
 }
+
+func TestOnlyTheLatestRecordOfAFieldIsARecentEdit(t *testing.T) {
+	w := upgradedTo(t, testLevel).fork()
+	w.sample()
+	edit := func(name, field, user, detail string) *messages.RecordEdit {
+		return &messages.RecordEdit{Kind: messages.Kind_KIND_SOCKET, Name: id("socket " + name), Field: field, By: &messages.By{User: user}, Detail: detail}
+	}
+	oldest, latest := edit("s", "key", "ann", "paused"), edit("s", "key", "bob", "resumed")
+	for _, m := range []*messages.RecordEdit{oldest, latest, edit("t", "key", "ann", "paused"), edit("s", "state", "ann", "paused")} {
+		w.do(m)
+	}
+	for _, m := range []*messages.RecordEdit{oldest, latest, edit("s", "key", "ann", "resumed"), edit("s", "key", "bob", "paused")} {
+		w.equal(m, HasRecentEdit(w.state, m), m == latest)
+	}
+	for later := 3; later <= maxEditLookback; later++ {
+		w.index++
+		(&change{Tx: w.state, index: w.index, now: w.now}).auditAs(nil, &messages.Audited{})
+		if later >= maxEditLookback-1 {
+			w.equal([]any{"later records:", later}, HasRecentEdit(w.state, latest), later < maxEditLookback)
+		}
+	}
+}
+
+func TestFullAuditLogDropsItsOldestRecords(t *testing.T) {
+	for excess, dropped := range map[int]int{-1: 0, 0: 1, 2: 3, 100: maxAuditDrops} {
+		w := upgradedTo(t, testLevel).fork()
+		w.sample()
+		w.do(queue("r"))
+		before := keysBelow(w.state, []byte(audits))
+		c := &change{Tx: w.state, index: w.index + 1, now: w.now}
+		c.setUint64([]byte(auditCount), uint64(maxAudited+excess))
+		c.auditAs(nil, &messages.Audited{})
+		after := keysBelow(w.state, []byte(audits))
+		w.equal([]any{"records above the limit:", excess}, after[:len(after)-1], before[dropped:])
+	}
+}

@@ -48,6 +48,7 @@ func TestBackupRecordsBelongToTheirSettings(t *testing.T) {
 	if slots, _, _ := w.slotsOf("p"); slots != 0 || Backup(w.state).State != messages.BackupSuperseded {
 		t.Errorf("a superseded network has %d slots and the status %v", slots, Backup(w.state))
 	}
+	w.equal("the audited change", w.lastAudit().Fields, "[paused]")
 	resume := setNetwork("network.paused", &messages.Network{})
 	w.refused(resume, messages.Conflict, "a standby has replaced this network")
 	w.do(backUpTo(""))

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,5 +53,15 @@ func TestOnlyNewsOfAFailedBuildCausesARebalance(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: a rebalance is due after the reports %s, want %s", script, got, want)
 		}
+	}
+}
+
+func TestBuildProblemsFillAtMostOnePage(t *testing.T) {
+	w := founded(t, 1, 1).fork()
+	for _, each := range []int{2, messages.MaxPageRows/2 + 1} {
+		for _, node := range []string{"node-a", "node-b"} {
+			w.state.Set(path(buildProblems, node), encode(&messages.Report{BuildProblems: slices.Repeat([]*messages.BuildProblem{{}}, each)}))
+		}
+		w.equal("the problems", len(BuildProblems(w.state)), min(2*each, messages.MaxPageRows))
 	}
 }

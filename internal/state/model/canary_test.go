@@ -264,3 +264,20 @@ func TestOnlyPassedCommitsServeAtRandom(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedDeploymentCanSkipItsCanary(t *testing.T) {
+	w, again := withCanary(t), commit("c2", "f", "g", "h")
+	again.SkipCanary = true
+	w.do(again)
+	w.starts()
+	w.serves("c2", "p.f p.g p.h", "")
+
+	w = withCarts(t, false) // external nodes bring the code, so nothing is read again
+	w.play("set canary:'10%'; start v2-a a.Cart.add")
+	run := w.processor("shop").GetProcessor().CanaryRun
+	again = updateFromText("processor", "shop", "resolved_commit:''")
+	again.SkipCanary = true
+	w.do(again)
+	w.play("versions = v2:canary v1:current")
+	w.equal("the canary", w.processor("shop").GetProcessor().CanaryRun, run)
+}

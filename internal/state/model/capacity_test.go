@@ -29,6 +29,11 @@ func TestOnlyANewVersionWaitsForAFullList(t *testing.T) {
 	w.play(`node new-a ~ loading; set mixed_methods:true; load last-a a.Cart.new; arriving a.Cart.new = true
 		node new-a ~ versions are in use; node v2-c ~ loading; load v2-c; versions ~ due
 		load new-pinned; node new-pinned ~ ready; stop n9; node new-a ~ loading`)
+	s = readVersions(c, w.processor("shop"))
+	unused := s.index(version("n9"))
+	s.Versions[0], s.Versions[unused] = s.Versions[unused], s.Versions[0]
+	c.saveVersions(s)
+	w.play("node new-a ~ loading") // the unused version is the oldest
 }
 
 func TestOldestDepartureAndAbandonedNameAreForgotten(t *testing.T) {

@@ -3,6 +3,8 @@ package model
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -61,6 +63,12 @@ func TestOnlyCodeThatExpectsConcurrencyDefaultsToAuto(t *testing.T) {
 		m.Functions = []*messages.Function{c.function}
 		w.do(m)
 		w.wantConcurrency(name, c.want, 1)
+
+		w, m = atLevel(t, messages.LevelManifests), managedModule(name)
+		m.Functions, m.Object.GetProcessor().Concurrency = []*messages.Function{c.function}, c.given
+		p := proto.CloneOf(m.Object.GetProcessor())
+		(&change{Tx: w.state}).chooseConcurrency(p, m.Functions)
+		w.equal(name+" waits for its manifest", p.ConcurrencyPending, c.given == 0 && c.want == "1")
 	}
 }
 

@@ -31,6 +31,8 @@ func TestEmbeddedServerRunsOnlyItsOwnProcessor(t *testing.T) {
 		t.Errorf("the other processor has no node because %q", why)
 	}
 
+	w.mentions("an outbox", embeddedOnlyProblem(fromText(new(messages.Object), "name:'box' processor{gitrepo:'"+messages.BuiltinPrefix+outboxConnection+"'}")), "flowcli proc stop box")
+
 	plain := nodeInfo("a", 3, 2) // flow-node opens the same directory
 	plain.FeatureLevel = messages.LevelEmbeddedServers
 	if w.do(&messages.NodeUp{Node: plain}); w.deployed() != "other@a=1" {

@@ -330,3 +330,20 @@ func TestEachQueueHasItsOwnVacancy(t *testing.T) {
 		}
 	}
 }
+
+func TestExpectedSocketsLeaveNothingBehindAndTakeNothingAway(t *testing.T) {
+	w := withNodeQueues(t)
+	w.play("set wait_for_code:1000; start v1-a b.g; delete b.g; deliver; expect x b.g")
+	up, m := w.scriptedNode("v2-a", nil)
+	m.Sockets = append(m.Sockets, &messages.AppSocket{Name: "x", Socket: &messages.Socket{Function: "unknown"}})
+	w.do(up)
+	w.do(loaded("v2-a", m))
+	w.play("node v2-a ~ was refused")
+	w.abandonAfter(time.Second)
+	w.play("sockets = [a.f]; functions = [a.f b.g]")
+
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_QUEUE, Name: "shop", Force: true})
+	w.outcome(w.expect("y"), "being deleted")
+	w.play("set app_queue:'-'")
+	w.outcome(w.expect("y"), "a letter or a digit")
+}

@@ -153,4 +153,10 @@ func TestCurrentAndPreviousVersionsHoldBackTheLevel(t *testing.T) {
 		t.Error("the level would rise")
 	}
 	w.refused(&messages.RaiseFeatureLevel{Level: next}, messages.Conflict, "level 13: shop "+version("v2"), version("v3"))
+
+	w = w.fork() // a repeated command succeeds, whatever the versions support
+	s := readVersions(w.state, w.processor("shop"))
+	s.find(version("v3")).FeatureLevel--
+	(&change{Tx: w.state}).saveVersions(s)
+	w.ignores(&messages.RaiseFeatureLevel{Level: messages.LevelExternal})
 }

@@ -52,6 +52,14 @@ func TestNonAdminCodeIsIsolated(t *testing.T) {
 	if got := w.deployed(); !strings.Contains(got, "joes@b") || strings.Contains(got, "joes@a") {
 		t.Errorf("deployed: %s", got)
 	}
+	w.set("joes", &messages.Processor{Hostname: "a"}, "processor.hostname")
+	w.equal("the status without a slot", w.processor("joes").Status, Starting)
+
+	w = upgradedTo(t, testLevel)
+	up := supporting("a", 3, testLevel)
+	up.Node.Isolation = IsolationUnable
+	w.do(up)
+	w.equal("the status without external nodes", w.do(processorFromText("external:true apart:true")).Object.Status, Starting)
 }
 
 // Older nodes ignore the field in a new processor and reject it in an update.

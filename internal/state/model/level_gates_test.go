@@ -105,6 +105,27 @@ func TestFeaturesStartExactlyAtTheirLevels(t *testing.T) {
 			w.do(&messages.Report{Node: "node-a", Boot: 1, BuildProblems: []*messages.BuildProblem{{Processor: w.processor("shop").Id, Unforked: true}}})
 			return BuildProblems(w.state)[0].Unforked
 		}},
+		"reported manifest": {messages.LevelApps, func(w *world) bool {
+			w = atLevel(t, FeatureLevel(w.state))
+			create := processor("shop", 1)
+			create.Object.GetProcessor().App = messages.AppPython
+			w.do(create)
+			w.reportsApp(w.manifest(1, "a.f"))
+			return len(all(w.state, messages.Kind_KIND_SOCKET)) > 0
+		}},
+		"expected socket": {messages.LevelExpectedSockets, func(w *world) bool {
+			return IsExpected(w.state, fromText(new(messages.Object), "socket{expected:true}"))
+		}},
+		"waiting processor": {messages.LevelExpectedSockets, func(w *world) bool {
+			return waitsForName(w.state, w.do(processorFromText("external:true wait_for_code:1")).Object, "x")
+		}},
+		"stored limits": {messages.LevelSharedLimits, func(w *world) bool {
+			w.reportsApp(w.limitedManifest("", "llm=1"))
+			return len(Limits(w.state, w.processor("shop").Id)) > 0
+		}},
+		"stalled methods": {messages.LevelMethods, func(w *world) bool {
+			return stallsRemovedMethods(w.state, &messages.Processor{AfterRetries: messages.AfterRetriesStall})
+		}},
 		"exports": {messages.LevelImports, func(w *world) bool {
 			w.do(&messages.RecordEdit{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Field: "f", Verb: "export"})
 			return w.lastAudit().Verb == "export"
@@ -183,4 +204,23 @@ func TestOnlyObjectsWithNewSettingsNeedTheirLevels(t *testing.T) {
 			t.Errorf("%s: KnowsDeclaredStalls returns %v", text, err)
 		}
 	}
+}
+
+// A migration belongs to one level. Repeating it would undo what has changed since.
+func TestLaterLevelsRepeatNoMigration(t *testing.T) {
+	w := upgradedTo(t, messages.LevelNodeQueues)
+	w.do(processorToken("shop"))
+	w.play("start v1-a Q=celery beat=5")
+	w.do(updateFromText("socket", "shop.own", "alone:true"))
+	declaration := declarationOf(w.get(messages.Kind_KIND_NODE, "v1-a"))
+	w.play("upgrade; tick beat.tick = 5")
+	w.equal("the user's setting", w.told("shop.own").Alone, true)
+	w.equal("the node's declaration", declarationOf(w.get(messages.Kind_KIND_NODE, "v1-a")), declaration)
+
+	w = withAppAt(t, messages.LevelIndexes)
+	w.reportsApp(w.indexedManifest("index=a"))
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Force: true})
+	w.do(supporting("a", 2, testLevel))
+	w.play("upgrade")
+	w.equal("the indexes of a deleted processor", keysBelow(w.state, []byte(actorIndexes)), "[]")
 }

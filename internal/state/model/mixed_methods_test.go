@@ -162,3 +162,20 @@ func TestSettingsOfMethodsNeedTheirLevel(t *testing.T) {
 		t.Errorf("the partition has %v", w.told("a.Cart.add"))
 	}
 }
+
+func TestEachMissingMethodIsReportedOnceAndInOrder(t *testing.T) {
+	w := withAppAt(t, messages.LevelMethods)
+	w.play("set after_retries:'stall'")
+	w.reportsApp(w.cartManifest("add"))
+	w.pushApp("c2", false)
+	m := w.cartManifest("add", "e", "d", "c", "b", "a")
+	m.Functions = append(m.Functions, functionsNamed("plain")...)
+	m.Sockets = append(m.Sockets, &messages.AppSocket{Name: "plain", Socket: &messages.Socket{Function: "plain"}})
+	w.reportsApp(m)
+	w.do(w.rollbackOf("shop"))
+	w.reportsApp(w.cartManifest("add"))
+	w.wantMissing("a@ b@ c@ d@ e@")
+
+	w = withCarts(t, false)
+	w.play("set after_retries:'stall'; start v2-a,v2-b b.g; start v3-a,v3-b; methods add@ old@; git; arriving a.Cart.add = false")
+}

@@ -421,12 +421,14 @@ func TestDefaultNameDoesNotReplaceAnotherProject(t *testing.T) {
 		chosen        bool
 		refused       bool
 	}{
-		"another project":     {"billing", "search", "b.g", false, true},
-		"renamed project":     {"billing", "invoices", "a.f", false, false},
-		"renamed function":    {"billing", "billing", "b.g", false, false},
-		"unrecorded project":  {"", "search", "b.g", false, false},
-		"chosen name":         {"billing", "search", "b.g", true, false},
-		"only Celery's tasks": {"billing", "search", "celery.chord", false, true},
+		"another project":       {"billing", "search", "b.g", false, true},
+		"renamed project":       {"billing", "invoices", "a.f", false, false},
+		"renamed function":      {"billing", "billing", "b.g", false, false},
+		"unrecorded project":    {"", "search", "b.g", false, false},
+		"unannounced project":   {"billing", "", "b.g", false, false},
+		"only Celery's results": {"billing", "search", "CeleryResults.get", false, true},
+		"chosen name":           {"billing", "search", "b.g", true, false},
+		"only Celery's tasks":   {"billing", "search", "celery.chord", false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := atLevel(t, messages.LevelNodeQueues)
@@ -437,7 +439,7 @@ func TestDefaultNameDoesNotReplaceAnotherProject(t *testing.T) {
 				w.do(up)
 				w.do(loaded(node, w.manifest(1, functions...)))
 			}
-			start("v1-a", c.first, "a.f", "celery.chord")
+			start("v1-a", c.first, "a.f", "celery.chord", "CeleryResults.get")
 			if start("v2-a", c.second, c.function); c.refused {
 				w.wantNode("v2-a", false, "--processor NAME")
 				w.wantCurrent("v1")
@@ -494,5 +496,23 @@ func TestRandomNodesRunOnlyTheirQueues(t *testing.T) {
 		if left := slices.Concat(keysBelow(w.state, []byte(declaredParts)), keysBelow(w.state, []byte(queueRoutings))); len(left) > 0 {
 			t.Errorf("the deleted processor has left %v", left)
 		}
+	}
+}
+
+func TestOnlyCeleryNodesAndMarkersHaveQueues(t *testing.T) {
+	w := withNodeQueues(t)
+	w.play("start v1-a,v1-b Q=; start v2-a")
+	for node, want := range map[string]bool{"v1-a": true, "v2-a": false} {
+		w.equal(node, ServesQueue(w.state, w.get(messages.Kind_KIND_NODE, node), "celery"), want)
+	}
+	m := fromText(new(messages.Manifest), "sockets{name:'a."+celeryMarker+"' socket{function:'"+celeryMarker+"'}} sockets{name:'b."+celeryMarker+"' socket{function:'f'}}")
+	w.equal("the queues", queuesOfManifest(m, nil), "[a]")
+
+	// If the nodes differ, each needs its spare slots, even if it does not stand by.
+	for _, want := range []bool{true, false} {
+		other, shop := w.fork(), w.processor("shop")
+		other.state.Set(path(standbyNodes, shop.Id), []byte("worker-v1-b"))
+		other.state.Set(path(queueRoutings, shop.Id), encode(&messages.QueueRouting{Uniform: want}))
+		w.equal("only placed slots", PlacedOnly(other.state, "worker-v1-a", []*messages.Object{shop})[shop.Id], want)
 	}
 }

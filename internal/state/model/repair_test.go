@@ -55,6 +55,9 @@ func TestAutomaticRepairsRunOneAtATimeAndOnceADay(t *testing.T) {
 
 func TestNoAutomaticRepairBeginsDuringAReplacement(t *testing.T) {
 	w := repairWorld(t, messages.LevelRepair)
+	w.placeReplicas(1, 0, "a", "c")
+	w.rejoin("c", "c2")
+	w.equal("a replica without a vote is being replaced", Replacing(w.state), false)
 	w.rejoin("a", "a2") // the old ID still has the votes
 	w.refused(&messages.BeginRepair{Node: "node-b", Successor: "b2"}, messages.Conflict, "being replaced")
 }

@@ -53,3 +53,17 @@ func TestOnStallFindsASocketThatIsCreatedLater(t *testing.T) {
 		t.Errorf("the partition received %v", last)
 	}
 }
+
+func TestOnStallCanNameASocketOfANewProcessor(t *testing.T) {
+	w, create := atLevel(t, testLevel), managedModule("p", "m.f")
+	create.Object.GetProcessor().OnStall = "m.f"
+	w.do(create)
+	var last *messages.ConfigureProcessor
+	for _, m := range append(w.sent(1), w.sent(2)...) {
+		if c, ok := m.(*messages.ConfigureProcessor); ok {
+			last = c
+			w.equal("the configured processor", c.Processor, create.Object.Id)
+		}
+	}
+	w.equal("on_stall", last.GetOnStall(), w.get(messages.Kind_KIND_SOCKET, "m.f").Id)
+}

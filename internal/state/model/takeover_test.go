@@ -279,3 +279,13 @@ func TestRandomNodesAndCommandsKeepVersionsConsistent(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionIsRefusedIfASocketCannotLoseItsSettings(t *testing.T) {
+	w := withNodeQueues(t)
+	up, m := w.scriptedNode("v1-a", []string{"alias=x"})
+	m.Sockets[1].Socket = &messages.Socket{Function: "a.f", Debounce: 1000}
+	w.do(up)
+	w.do(loaded("v1-a", m))
+	w.do(updateFromText("socket", "x", "max_wait:5000"))
+	w.play("start v2-a; node v2-a ~ max_wait has no effect without debounce; versions ~ v1:current")
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/storedmap"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/indexkey"
@@ -235,8 +236,10 @@ func TestCheckFindsDamagedSlotsAndVersions(t *testing.T) {
 		"names a version": {
 			func(e *editor) { e.call("pinned").NeededVersion = "" },
 			func(e *editor) { e.call("pinned").TriedVersion = newImage }},
-		"has 1 calls and counts 2": {func(e *editor) { e.processor().VersionQueues[0].Calls++ }},
-		"queues of versions":       {func(e *editor) { e.processor().VersionQueues = nil }},
+		"has 1 calls and counts 2":  {func(e *editor) { e.processor().VersionQueues[0].Calls++ }},
+		"queues of versions":        {func(e *editor) { e.processor().VersionQueues = nil }},
+		"which does not exist":      {func(e *editor) { e.slot("s").Leases = []slot.Lease{{Seq: 99, Order: 1}} }},
+		"of processor unknown, but": {func(e *editor) { e.slot("s").Processor = "unknown" }},
 		"is recorded with version": {
 			func(e *editor) { e.slot("s").Window = 1 },
 			func(e *editor) { recorded(e, 0) },
@@ -262,6 +265,10 @@ func TestCheckFindsDamagedQueuesOfLimits(t *testing.T) {
 		"and counts 2, want":      {func(e *editor) { e.limitKey("k").Lanes[0].Calls.Len++ }},
 		"idle key":                {func(e *editor) { e.limitKey("idle").PausedUntil = 1 }},
 		"ticket 0 and is blocked": {func(e *editor) { e.mailbox("k1").Paused = true }},
+		"!ticket 0 and is blocked": {func(e *editor) {
+			e.mailbox("k1").Paused = true
+			e.timer(timer.Rekey, timer.Seq(uint64(e.socket("both").Number)))
+		}},
 		"and its timer is at": {
 			func(e *editor) { e.limit().PausedUntil = 1 },
 			func(e *editor) { e.limit().PausedUntil, e.limit().Timer = 1, 1 }},
@@ -311,6 +318,7 @@ func TestCheckKnowsWhichIndexEntriesAnActorNeeds(t *testing.T) {
 	}
 	f.wantReports(damages{
 		"build timer disagree":     {func(e *editor) { e.index(actor.Index{Building: true}, stored) }},
+		"never expire":             {func(e *editor) { storedmap.Staged{Head: &storedmap.Head{Generation: 9}}.Save(e) }},
 		"does not load its actors": {func(e *editor) { e.index(actor.Index{Loader: loader}, `{}`).SetMark(e, actor.Pending, "ada", "") }},
 		"the indexes of class": {
 			func(e *editor) { e.Set([]byte("A/i/none"), []byte{}) },
@@ -350,6 +358,21 @@ func TestCheckFindsExactlyTheMissedDispatches(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCheckKnowsWhichTicksAndPinnedCallsMustMove(t *testing.T) {
+	f := newFixture(t)
+	f.deploy(withMailQueue(oldImage))
+	f.grant(&messages.Grant{Slot: "beat", Beat: true, Window: 1})
+	f.Do(&messages.SetDiskHold{On: true})
+	f.send("tick", "tick")
+	f.compareDispatchWithCheck()
+
+	f = newFixture(t)
+	f.pin("durable")
+	f.Do(&messages.SetDiskHold{On: true})
+	f.upgrade(&processorConfig{}) // the call can move to the current version
+	f.compareDispatchWithCheck()
 }
 
 func (f fixture) compareDispatchWithCheck() {

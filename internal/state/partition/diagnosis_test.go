@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -131,8 +132,15 @@ func TestActivityOfEachSituation(t *testing.T) {
 			f.Answer(f.lease()[0], messages.Outcome_EXCEPTION)
 			f.send("add", "a2")
 		}, &activity{Socket: "pay", Retrying: 1, FailedAttempts: 1, BlockedWait: Second}},
-		"many running retries":  {func(f fixture) { retryMany(f, 128) }, &activity{Socket: "A"}},
-		"one more that waits":   {func(f fixture) { retryMany(f, 129) }, &activity{Socket: "A", Retrying: 129, FailedAttempts: 129}},
+		"many running retries": {func(f fixture) { retryMany(f, 128) }, &activity{Socket: "A"}},
+		"one more that waits":  {func(f fixture) { retryMany(f, 129) }, &activity{Socket: "A", Retrying: 129, FailedAttempts: 129}},
+		"one that waits before many that run": {func(f fixture) {
+			f.send("A", "a")
+			f.change("A", &socketConfig{Retrydelay: Int64(600_000)})
+			f.Answer(f.lease()[0], messages.Outcome_EXCEPTION)
+			retryMany(f, 127)
+			f.send("A", "b")
+		}, &activity{Socket: "A", Retrying: 128, FailedAttempts: 128}},
 		"one loss":              {func(f fixture) { f.send("A", "a"); loseNode(f, 1); f.Answer(f.lease()[0], messages.Outcome_EXCEPTION) }, &activity{Socket: "A", Retrying: 1, FailedAttempts: 1}},
 		"equal losses":          {func(f fixture) { f.send("A", "a", "b"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 2, LostCall: a, Losses: 2}},
 		"older call of a limit": {func(f fixture) { f.send("both", "a"); f.Later(Second); f.send("limited", "b") }, &activity{Socket: "limited", OldestWait: Second}},
@@ -241,11 +249,24 @@ func TestExplanationOfEachSituation(t *testing.T) {
 			f.grant(&messages.Grant{Slot: "beat", Beat: true, Window: 1})
 			f.grant(&messages.Grant{Slot: "alone", Kind: messages.SlotKind_SLOT_ALONE, Window: 1})
 		},
+		{keyed.AtLimit, "of the missing method add"}: func(f fixture) {
+			f.deploy(withoutMethod("add"))
+			f.send("add", "x0")
+			f.After(messages.MissingMethodTimeout.Microseconds())
+			f.send("pay", "x")
+		},
+		{partition.NoCPU, ""}: func(f fixture) { // the stalled call has only one of the key's two permits
+			f.deploy(&processorConfig{Concurrency: 1})
+			f.change("stalling", &socketConfig{Keys: &messages.KeyRules{Concurrency: 2}})
+			f.fail("stalling", "x0")
+			f.send("stalling", "x")
+		},
 		{keyed.AtLimit, "its concurrency limit of 1"}: func(f fixture) { f.fail("stalling", "a"); f.start("keyed", "x0"); f.send("keyed", "x") },
 	} {
 		base.run(want[0]+" "+want[1], func(f fixture) {
 			prepare(f)
-			if why, _ := partition.Explain(f.State, ID("x"), f.Now); why.Cause != want[0] || !strings.HasSuffix(why.Text, want[1]) {
+			why, _ := partition.Explain(f.State, ID("x"), f.Now)
+			if text, _, _ := strings.Cut(why.Text, "; call "); why.Cause != want[0] || !strings.HasSuffix(text, want[1]) {
 				f.T.Errorf("the explanation is %v", why)
 			}
 		})
@@ -394,4 +415,62 @@ func TestEndedChildReportsItsRetriesAndDuration(t *testing.T) {
 	for _, q := range []*messages.MetricsQuery{{}, {Steps: true, Sum: true}, {Steps: true, Since: f.Now + metric.Hour}} {
 		f.same(q.String(), children(q), "[]")
 	}
+}
+
+// awaitCalls starts a durable call that waits for one call in this partition and one in the next.
+func (f fixture) awaitCalls(socket, name string) {
+	changes := new(messages.Changes)
+	for i := range uint32(2) {
+		changes.Requests = append(changes.Requests, &messages.Request{Kind: messages.RequestKind_REQUEST_CALL, Number: i + 1, Target: "A", Socket: "A",
+			Partition: uint32(Partition) + 1 - i, Arguments: JSONArgs("1"), Digest: ID(fmt.Sprint(i)).Bytes(), Awaited: true})
+	}
+	f.suspend(socket, name, changes)
+}
+
+func TestChildCallsAreExplainedButNotRetriedWithTheirParent(t *testing.T) {
+	f := newFixture(t)
+	f.fail("stalling", "stalled")
+	f.awaitCalls("durable", "parent")
+	f.Answer(f.lease()[0], messages.Outcome_EXCEPTION)
+	why, _ := partition.Explain(f.State, ID("parent"), f.Now)
+	f.same("the parent names a stall", strings.Contains(why.Text, "stalled"), false)
+	f.same("the parent is retried", f.Do(&messages.RetryNow{Call: ID("parent").Bytes()}).Reply.GetCall() != nil, false)
+}
+
+func TestOlderLevelsSkipOnlyTheDelayOfARetry(t *testing.T) {
+	w := NewWorld(t)
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelStalls - 1})
+	w.Grant("n/1", "s", 1)
+	w.Answer(w.Send("A", "a")[0], messages.Outcome_EXCEPTION)
+	w.One(Starts(w.Do(&messages.RetryNow{Call: ID("a").Bytes(), Stalled: true})), "a")
+}
+
+func TestPinsCountOnlyTheirOwnStalledCalls(t *testing.T) {
+	f := newFixture(t)
+	f.start("durable", "running")
+	f.Do(&processorConfig{Processor: "Q", Name: "other", Commit: oldImage, Code: &messages.Code{Commit: oldImage}, Status: "running"})
+	f.Do(&socketConfig{Socket: "theirs", Name: "theirs", Processor: "Q", Function: "f", Kind: messages.FunctionKind_FUNCTION_DURABLE})
+	f.send("theirs", "b")
+	f.Answer(Starts(f.Do(&messages.Grant{Processor: "Q", Session: "n/1", Slot: "q", Commit: oldImage, Window: 1}))[0], messages.Outcome_STALLED)
+	for id, want := range map[string]int{"P": 0, "Q": 1} {
+		f.same("stalled calls of "+id, partition.QueryPins(f.State, &messages.PinsQuery{Processor: id, Stalled: true})[0].Stalled, want)
+	}
+}
+
+func TestTicksAndCallsWithoutAPlaceOccupyNothing(t *testing.T) {
+	f := newFixture(t)
+	f.send("tick", "tick")
+	f.grant(&messages.Grant{Slot: "beat", Beat: true, Window: 1})
+	f.start("limited", "holder")
+	f.same("busy slots", partition.CanaryCounts(f.State, "P", f.Now).BusySlots, 1)
+
+	f = newFixture(t)
+	f.fail("limited", "former")
+	k, _ := socket.Load(f.State, "limited", nil)
+	k.Config.SharedLimit = ""
+	f.Do(k.Config)
+	f.Do(&messages.RetryNow{Call: ID("former").Bytes()})
+	f.start("both", "holder")
+	page, _ := partition.Limits(f.State, &messages.ListLimitsRequest{Processor: "P"})
+	f.same("holders", page.Limits[0].Usage.Holders, []messages.CallID{ID("holder")})
 }

@@ -2,6 +2,7 @@ package partition_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -63,4 +64,17 @@ func TestMalformedLaneChangesNothing(t *testing.T) {
 	w.Refuse(messages.Invalid, "not 257", LaneOf(t, slices.Repeat([]proto.Message{call}, messages.MaxLaneItems+1)...))
 	w.Refuse(messages.Invalid, "cannot contain", LaneOf(t, call, &messages.Tick{}))
 	w.Refuse(messages.Invalid, "cannot contain", LaneOf(t, call, LaneOf(t, call)))
+}
+
+// A replica that cannot decode a command must stop, because the others may have applied it.
+func TestUndecodableItemStopsTheReplica(t *testing.T) {
+	lane := LaneOf(t, EnqueueOf("A", "first"), EnqueueOf("A", "second"))
+	lane.Items[1].Command = []byte{0xff}
+	c, _ := messages.NewCommand(lane)
+	w := NewWorld(t)
+	_, err := (&partition.Machine{Group: Partition, Supports: messages.FeatureLevel}).Apply(w.State.Clone(), w.Index+1, w.Now, c)
+	_, want := messages.Command{Type: messages.CommandEnqueue, Body: lane.Items[1].Command}.Decode()
+	if err == nil || !strings.Contains(err.Error(), want.Error()) {
+		t.Errorf("got %v, want %v", err, want)
+	}
 }

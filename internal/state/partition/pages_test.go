@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/storedmap"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/indexkey"
 )
 
 // storeActors writes actors of the class Cart with their entries in x, which becomes its only index.
@@ -97,6 +98,27 @@ func TestLookupsReturnTheirPagesOrSayWhyNot(t *testing.T) {
 		f.storeActors(x)
 		page, _ := f.actors(&query{})
 		f.same("the index has a problem", strings.Contains(page.Indexes[0].Problem, "it failed"), !x.Building)
+	}
+	x.Building, x.Undeclared = false, true
+	for commit, reason := range map[string]string{oldImage: "it failed", newImage: "is not deployed"} {
+		x.Loader = actor.Loader{Processor: "P", Commit: commit, Method: "add", Constructed: true}
+		f.storeActors(x)
+		want(&query{Where: all}, reason)
+	}
+}
+
+func TestSearchForDuplicatesReadsALimitedNumberOfEntries(t *testing.T) {
+	f := newFixture(t)
+	f.storeActors(actor.Index{Number: 99, Attribute: "n", Unique: true})
+	add := func(i int) {
+		actor.SetEntry(f.State, 99, actor.Entry{Value: indexkey.Encode(fmt.Append(nil, i)), Actor: "a"})
+	}
+	for i := range 100_000 {
+		add(i)
+	}
+	for _, want := range []string{"[]", "[][]"} {
+		f.same("pages", f.lookUp(&messages.ActorsQuery{Where: &messages.ActorFilter{Attribute: "n"}, Duplicates: true}), want)
+		add(-1)
 	}
 }
 
@@ -214,4 +236,10 @@ func TestOnlyAListOfRootsSkipsTheRestOfABatch(t *testing.T) {
 		}
 		f.same(q.String(), sizes, want)
 	}
+	f.Later(Second)
+	late := EnqueueOf("A", "late")
+	late.Parent, late.Tracking = children.Parent, children.Tracking
+	f.Do(late)
+	page := partition.FindCalls(f.State, &messages.FindQuery{List: &request{Roots: true, Rows: 10, Ascend: true, Socket: "A"}}, nil, f.Now)
+	f.same("the time that a search has reached", page.Reached, f.Now)
 }

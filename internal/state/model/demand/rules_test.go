@@ -182,3 +182,35 @@ func TestOnlyNodesThatCanRunAProcessorCountForIt(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolsCountOnlyTheDemandThatMoreMachinesWouldMeet(t *testing.T) {
+	n := newNetwork(t)
+	n.add("pinned", &messages.Processor{Concurrency: 1, MinSlots: 1, Hostname: "a"})
+	n.add("updated", &messages.Processor{Concurrency: 1})
+	n.start()
+	n.wantDemand(n.run(Interval), map[string]float64{"cpu": 0, "memory": 0})
+	n.apply(fromText(new(messages.Update), "kind:KIND_PROCESSOR name:'updated' fields:'processor.resolved_commit' object{processor{resolved_commit:'c2'}}"))
+	n.wantDemand(n.run(Interval), map[string]float64{"cpu": 1, "memory": 0})
+
+	s := Read(n.state)
+	s.schedulers = nil
+	if r, _ := n.controller.Step(s, nil, n.now); len(r.Processors) != 2 {
+		t.Errorf("without a pool, the report is %v", r)
+	}
+}
+
+func TestTargetDoesNotRiseWhileAnotherMayUseItsQuota(t *testing.T) {
+	n := newNetwork(t)
+	n.addQuota(&messages.Quota{Cpus: 24})
+	b := n.add("p", &messages.Processor{Auto: true})
+	n.add("other", &messages.Processor{Auto: true})
+	n.start()
+	b.Runnable, n.silent[partitionOf(n.processor("other"))] = 5, true
+	n.silent[partitionOf(n.processor("p"))] = false
+	n.apply(fromText(new(messages.Update), "kind:KIND_PROCESSOR name:'other' fields:'processor.retries' object{processor{retries:7}}"))
+	n.step()
+	n.wantTarget("p", 1)
+	clear(n.silent)
+	n.run(2 * Interval)
+	n.wantTarget("p", 5)
+}

@@ -346,6 +346,9 @@ func TestAReplacementThatIsLostBeforeItsPromotionIsReplaced(t *testing.T) {
 	if change := NextReplicas([]Group{g}, append(members, Member{Node: "b2"}), 1); change != nil {
 		t.Fatalf("b2 may still return, but the change is %v", change)
 	}
+	if change := NextReplicas([]Group{{Due: g.Due, Actual: append(slices.Clone(g.Actual), Server{Node: "b3"})}}, members, 1); change != nil {
+		t.Fatalf("b3 has not left the configuration yet, but the change is %v", change)
+	}
 	g.Due.Replicas = NextReplicas([]Group{g}, members, 1).GetReplicas()
 	g.Actual = append(g.Actual, Server{Node: "b3", Incarnation: 10, CaughtUp: true})
 	var voters []string

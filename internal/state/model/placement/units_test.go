@@ -49,8 +49,17 @@ func TestPlacementWithUnitsSettles(t *testing.T) {
 			if r.IntN(4) == 0 {
 				wants[i].Resources = nil
 			}
+			if seed%5 == 0 && i == 0 {
+				wants[i].Pinned, wants[i].Pin = true, "h1"
+			}
 		}
 		placed := Shared(Balanced, hosts, wants, Shared(Balanced, hosts[1:], wants, nil))
+		for _, s := range placed {
+			want := wants[slices.IndexFunc(wants, func(w Want) bool { return w.Processor == s.Processor })]
+			if host := hosts[slices.IndexFunc(hosts, func(h Host) bool { return h.Node == s.Node })]; s.Slots > want.Most(host) || want.Pinned && s.Node != want.Pin {
+				t.Fatalf("seed %d: %v does not fit: %v", seed, s, placed)
+			}
+		}
 		if again := Shared(Balanced, hosts, wants, placed); !slices.Equal(again, placed) {
 			t.Fatalf("seed %d: %v changed to %v", seed, placed, again)
 		}

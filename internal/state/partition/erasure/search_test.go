@@ -10,12 +10,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
@@ -201,5 +203,69 @@ func TestReleaseWaitsForEachEarlierTimerAndNoLaterOne(t *testing.T) {
 		if timer.Drop(w.State, drop(last)); progress.Stage == erasure.Released || release(w, progress).Stage != erasure.Released {
 			t.Errorf("the release did not wait for exactly timer %d", last)
 		}
+	}
+}
+
+func TestOneCommandVisitsALimitedNumberOfCallsInBlocks(t *testing.T) {
+	w := &World{T: t, State: world(t).State.Clone(), Now: AMomentAgo, Index: 9}
+	w.Grant("n/1", "0", 0)
+	var commands []proto.Message
+	var ids [][]byte
+	for _, name := range strings.Fields("a b c d e") {
+		commands = append(commands, BatchOf("A", name, messages.MaxBatch))
+		for i := range 2 {
+			ids = append(ids, messages.NewCallID(name, Partition, i).Bytes())
+			commands = append(commands, &messages.Cancel{Call: ids[len(ids)-1]})
+		}
+	}
+	for _, m := range append(commands, &messages.EraseCalls{Ids: ids}) { // Check would take too long
+		c, _ := messages.NewCommand(m)
+		w.Index++
+		r, err := (&partition.Machine{Group: Partition, Supports: messages.FeatureLevel}).Apply(w.State, w.Index, w.Now, c)
+		if _, erases := m.(*messages.EraseCalls); err != nil || r.Reply.Error != nil || erases && !bytes.Equal(r.Reply.GetCall().GetCall().GetId(), ids[7]) {
+			t.Fatalf("%T returns %v and %v", m, r.Reply, err)
+		}
+	}
+}
+
+func TestDurableCallIsErasedOnceItsJournalIsGone(t *testing.T) {
+	w := world(t)
+	w.Socket("F", func(c *messages.ConfigureSocket) { c.Kind = messages.FunctionKind_FUNCTION_DURABLE })
+	w.Finish("F", "long")
+	w.Grant("n/1", "0", 0)
+	w.Send("F", secret)
+	w.Cancel(secret) // it has no journal
+	eraseSecret(w, ID(secret))
+
+	w = &World{T: t, State: w.State.Clone(), Now: w.Now, Index: w.Index}
+	h := journal.MustLoad(w.State, w.Get("long").Seq)
+	for range 5000 {
+		h.AddTurn(w.State, &messages.Turn{Number: h.Turns + 1}, 0)
+	}
+	h.Save(w.State)
+	if erase(w, ID("long")) {
+		t.Fatal("one command has deleted the whole journal")
+	}
+	if w.Ticks(); !erase(w, ID("long")) {
+		t.Error("the call remains after its journal")
+	}
+}
+
+func TestReminderThatWaitsForItsRetryDoesNotProtectItsActor(t *testing.T) {
+	w := world(t)
+	w.Method("add", messages.FunctionKind_FUNCTION_METHOD)
+	w.Commit(w.Invoke("add", "ada", "1")[0], &messages.Changes{State: []byte(`{"a":"secret"}`), Reminders: []*messages.Reminder{{Method: "add", After: 1000}}})
+	w.Answer(w.After(2 * Second)[0], messages.Outcome_EXCEPTION)
+	w.Do(&messages.EraseActor{Processor: "P", Class: "Cart", ActorId: "ada"})
+	wantSecret(w, false)
+}
+
+func TestStageWithTooManyTimersDoesNotStart(t *testing.T) {
+	store := kv.NewMap()
+	for i := range uint64(200_001) {
+		timer.Set(store, timer.Timer{At: 1, Kind: timer.DropItems, Target: timer.Seq(i)})
+	}
+	if p := erasure.Release(store, &messages.ReleaseProgress{Stage: erasure.Delivered}); p.Stage != erasure.Delivered || len(p.Timers) > 0 {
+		t.Errorf("the release is at stage %d with %d timers", p.Stage, len(p.Timers))
 	}
 }
