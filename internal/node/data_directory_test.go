@@ -5,11 +5,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -22,6 +24,7 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/host"
 	"github.com/elasticcode/flow/internal/node/knock"
 	"github.com/elasticcode/flow/internal/node/membership"
@@ -70,8 +73,20 @@ func unopenedServer(t *testing.T, facts string) (*Node, *strings.Builder) {
 			"changed":   func() { err = trust.NewSecret().Replace(n.dataFile(trust.SecretFile)) },
 			"damaged":   func() { err = os.WriteFile(n.dataFile(trust.SecretFile), nil, 0o600) },
 			"flag":      func() { n.config.Secret = n.dataFile("given"); err = secret.Replace(n.config.Secret) },
+			"lost-flag": func() { n.config.Secret = n.dataFile("missing") },
+			"folder":    func() { err = os.Mkdir(n.dataFile(trust.SecretFile), 0o700) },
+			"default":   func() { n.config.Data = ""; err = os.RemoveAll(n.config.SecretFiles(dir).Shared) },
+			"shared":    func() { err = secret.Replace(n.config.SecretFiles(dir).Shared) },
+			"keys-full": func() { err = fillKeys(n.dataFile(trust.KeysFile)) },
 			"requested": func() { _, _, err = repair.Submit(dir, "") },
 			"retried":   func() { n.damage.Retry(&repair.Condition{}); n.damage = repair.OpenMonitor(dir) },
+			"key-only":  func() { n.config.TLSKey = n.dataFile("key.pem") },
+			"port-taken": func() {
+				var l net.Listener
+				if l, err = net.Listen("tcp", n.place.API); err == nil {
+					t.Cleanup(func() { l.Close() })
+				}
+			},
 			"open":      func() { n.config.Access = model.Open },
 			"closed":    func() { n.config.Access = model.Closed },
 			"exposed":   func() { n.config.Bind = "0.0.0.0" }, // only for tests that do not listen
@@ -86,6 +101,15 @@ func unopenedServer(t *testing.T, facts string) (*Node, *strings.Builder) {
 		}
 	}
 	return n, out
+}
+
+// fillKeys stores as many keys as a node accepts.
+func fillKeys(path string) error {
+	var text []byte
+	for i := range 256 {
+		text = fmt.Appendf(text, "%064x\n", i)
+	}
+	return os.WriteFile(path, text, 0o600)
 }
 
 func TestStartChecksTheNetworkSecret(t *testing.T) {
@@ -108,6 +132,12 @@ func TestStartChecksTheNetworkSecret(t *testing.T) {
 		"member peers used changed":      "^[^\n]*if the other servers reject[^\n]*\nhttp:",
 		"member used changed repaired":   "^http:",
 		"member changed flag":            "already has a different one",
+		"member secret lost-flag":        "^cannot read the network's secret: .*missing",
+		"member peers used folder":       "^cannot read .*is a directory$",
+		"member used changed keys-full":  "too many keys",
+		"member default secret":          "^http:",
+		"member default shared secret":   "^http:",
+		"member default shared changed":  "^[^\n]*shared network secret differs[^\n]*\nhttp:",
 	} {
 		n, out := unopenedServer(t, facts)
 		if err := n.openTrust(); err == nil {
@@ -119,6 +149,27 @@ func TestStartChecksTheNetworkSecret(t *testing.T) {
 		}
 		wantMatch(t, facts, out, want)
 	}
+
+	t.Run("only local nodes are awaited for their secret", func(t *testing.T) {
+		n, _ := unopenedServer(t, "closed")
+		for join, want := range map[string]time.Duration{"127.0.0.1:1": neighbourTimeout, "other.invalid:1": 0, "localhost": 0} { // nothing connects to them
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				n.config.Join, n.stopping = []string{join}, t.Context()
+				if path, _, err := n.awaitNeighbour(); path != "" || err != nil || time.Since(began).Truncate(time.Second) != want {
+					t.Errorf("%s: got %q, %v after %v, want to wait for %v", join, path, err, time.Since(began), want)
+				}
+			})
+		}
+	})
+
+	t.Run("the shared secret of an earlier release is found", func(t *testing.T) {
+		home, secret := t.TempDir(), trust.NewSecret()
+		wantMatch(t, "the file", secret.Replace(filepath.Join(home, trust.SecretFile)), "<nil>")
+		if found, err := secretIn(filepath.Join(home, "node-1") + "/"); err != nil || !found.Equal(secret) {
+			t.Errorf("the secret was not found: %v", err)
+		}
+	})
 }
 
 func TestDamageLeadsToARestartAnExitOrAParkedServer(t *testing.T) {
@@ -145,6 +196,9 @@ func TestDamageLeadsToARestartAnExitOrAParkedServer(t *testing.T) {
 		{"secret", foreign, "^parked http" + shown + " https" + shown, false},
 		{"secret untrusted", foreign, "^parked http" + hidden + " https", false},
 		{"flag untrusted", foreign, "^parked http" + hidden + " https", false},
+		{"secret lost-flag", foreign, "^parked http" + shown + " https" + shown, false},
+		{"key-only", foreign, "^REASON\n.*without a certificate", false},
+		{"port-taken", foreign, "^REASON\ncannot serve the API: .*choose another --port$", false},
 		{"peers used untrusted", foreign, "^parked http" + hidden + " https", false},
 	} {
 		n, _ := unopenedServer(t, c.facts)
@@ -156,6 +210,11 @@ func TestDamageLeadsToARestartAnExitOrAParkedServer(t *testing.T) {
 			}
 			defer n.fail(nil) // the second line has the advice
 			probe := http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+			h2c := &http.Transport{DisableKeepAlives: true, Protocols: new(http.Protocols)}
+			h2c.Protocols.SetUnencryptedHTTP2(true)
+			if _, err := (&http.Client{Transport: h2c}).Head("http://" + n.place.API + "/readyz"); err != nil {
+				t.Errorf("%s: HTTP/2 in plaintext: %v", c.facts, err)
+			}
 			for _, scheme := range []string{"http", "https"} {
 				if response, err := probe.Get(scheme + "://" + n.place.API + "/readyz"); err == nil {
 					body, _ := io.ReadAll(response.Body)
@@ -169,6 +228,28 @@ func TestDamageLeadsToARestartAnExitOrAParkedServer(t *testing.T) {
 			t.Errorf("%+v: suspected is %t, and used is %t", c, suspected, n.place.Used)
 		}
 	}
+	n, _ := unopenedServer(t, "changed flag")
+	stored, _ := trust.ReadFile(n.dataFile(trust.SecretFile))
+	if secret, _ := n.storedSecret(foreign); !secret.Equal(stored) {
+		t.Error("a parked server prefers its flag to its stored secret")
+	}
+
+	t.Run("an older copy of the identity", func(t *testing.T) {
+		s, watched := newIdleServer(t, ""), 0
+		s.boundary.WrapObserver = func(_ *raftstore.Group, o raftstore.Observer) raftstore.Observer { watched++; return o }
+		s.bootstrap(0)
+		wantMatch(t, "the replicas that a simulation can watch", watched, "^2$")
+		s.edit(messages.Kind_KIND_NODE, "a", func(o *messages.Object) { o.GetNode().Boot, o.Status = 7, model.Down })
+		for _, l := range s.serverLoops(nil) {
+			if follower, ok := l.(*controller.ModelFollower); ok {
+				s.tasks.Go(func() { follower.Run(s.stopping) })
+			}
+		}
+		s.until("the server to stop", func() bool { return s.stopping.Err() != nil })
+		if cause := context.Cause(s.stopping); !errors.Is(cause, shutdown.ErrRestart) {
+			t.Errorf("the server stopped with %v", cause)
+		}
+	})
 }
 
 func TestParkedServerStaysParkedUntilItIsRestored(t *testing.T) {
@@ -192,6 +273,18 @@ func TestParkedServerStaysParkedUntilItIsRestored(t *testing.T) {
 	os.WriteFile(n.dataFile("repair"), nil, 0o600)
 	wantMatch(t, "a damaged plan", n.checkDirectory(), "checksum")
 	wantMatch(t, "the log", out, "^$")
+
+	plan := `{"Successor":"new"}`
+	os.WriteFile(n.dataFile("repair"), fmt.Appendf(nil, "%s\ncrc32 %08x\n", plan, crc32.ChecksumIEEE([]byte(plan))), 0o600)
+	blocker := filepath.Dir((&repair.Plan{Successor: "new"}).OldFiles(n.place.Path))
+	os.WriteFile(blocker, nil, 0o600)
+	wantMatch(t, "a blocked repair", n.checkDirectory(), "^cannot move the old files aside")
+	os.Remove(blocker)
+	wantMatch(t, "a continued repair", n.checkDirectory(), "^the server restarts to repair itself$")
+	wantMatch(t, "the start after the repair", n.checkDirectory(), "<nil>")
+	n.place.Path = n.dataFile("missing")
+	n.park("REASON")
+	wantMatch(t, "without a directory", out, "cannot record that this server is parked")
 }
 
 func TestHungShutdownClosesTheSocketsOnceAndExits(t *testing.T) {
@@ -206,6 +299,22 @@ func TestHungShutdownClosesTheSocketsOnceAndExits(t *testing.T) {
 		wantMatch(t, "steps", <-steps+" "+<-steps, "^closed 22s input/output error.*did not stop within 20s")
 		wantMatch(t, "a later close", fmt.Sprint(closers.Close(time.Second), len(steps)), "^close peers.* 0$")
 	})
+
+	t.Run("the exit waits for the log only briefly", func(t *testing.T) {
+		for hangs, want := range map[bool]time.Duration{false: 0, true: shutdown.ExitDelay} {
+			synctest.Test(t, func(t *testing.T) {
+				var logged strings.Builder
+				reader, hanging := io.Pipe()
+				defer reader.Close()
+				out := map[bool]io.Writer{false: &logged, true: hanging}[hangs]
+				cause, exits, began := errors.New("CAUSE"), make(chan error, 2), time.Now()
+				go shutdown.LogAndExit(slog.New(slog.NewTextHandler(out, nil)), cause, func(err error) { exits <- err })
+				if err := <-exits; !errors.Is(err, cause) || time.Since(began) != want || strings.Contains(logged.String(), "CAUSE") == hangs {
+					t.Errorf("the log hangs: %t; exited after %v with %v, and logged %q", hangs, time.Since(began), err, &logged)
+				}
+			})
+		}
+	})
 }
 
 func TestFounderPrintsHowToGetAccess(t *testing.T) {
@@ -215,6 +324,12 @@ func TestFounderPrintsHowToGetAccess(t *testing.T) {
 		n.config.Expect = 3
 		wantMatch(t, facts, n.closeNew(), "<nil>")
 		wantMatch(t, facts, out, want)
+	}
+	for facts, want := range map[string]string{"": "^$", "secret": "^$", "exposed insecure": "^$", "secret exposed": "^https://HOST:1#.+$"} {
+		n, _ := unopenedServer(t, "member "+facts)
+		wantMatch(t, facts, n.openTrust(), "<nil>")
+		n.info = &messages.NodeInfo{ApiAddress: "HOST:1"}
+		wantMatch(t, "the address for a login with "+facts, n.loginAt(), want)
 	}
 }
 

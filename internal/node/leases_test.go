@@ -13,6 +13,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/blobs"
+	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/messages"
@@ -204,6 +205,33 @@ func TestWorkerNodeTransfersOnlyTheDataOfItsOwnCalls(t *testing.T) {
 	}
 	if a, b := holder.getValue(foreign.outcome.Call, foreign.value), holder.getBlob(theirs, foreign.blob); !errors.Is(a, messages.Denied) || !errors.Is(b, messages.Denied) {
 		t.Errorf("after the call has finished: got %v and %v, want denials", a, b)
+	}
+}
+
+// An external node is not trusted with the permissions of a processor's owner.
+func TestExternalNodeActsWithoutTheOwnersPermissions(t *testing.T) {
+	w := poolsWithSockets(t)
+	n, l := w.nodes[0], w.newLessee("holder")
+	own, call := w.object(messages.Kind_KIND_PROCESSOR, "gpu"), messages.NewCallID("call", l.group, 0)
+	for commit, rejected := range map[string]bool{own.GetProcessor().ResolvedCommit: false, "v1~0123456789ab": true} {
+		request := &messages.Request{Kind: messages.RequestKind_REQUEST_CALL, Number: 1, Target: "default", Arguments: new(messages.Arguments)}
+		l.must(n.workerService.Resolve(t.Context(), l.group, &messages.Complete{Call: call.Bytes(), Changes: &messages.Changes{Requests: []*messages.Request{request}}}, own.Id, commit))
+		if (request.Rejected != nil) != rejected {
+			t.Errorf("the code %q requests a call: got %v, want a rejection: %t", commit, request.Rejected, rejected)
+		}
+	}
+
+	external := &messages.NodeInfo{Id: "00000000-0000-8000-8000-000000000001", Name: "external", Role: messages.RoleWorker, Boot: 1, FeatureLevel: messages.FeatureLevel,
+		External: &messages.ExternalCode{Processor: "shop", Version: "v1~0123456789ab", App: messages.AppPython, Module: "shop"}}
+	l.must(replica.Record(t.Context(), n.router, &messages.NodeUp{Node: external}))
+	upload, err := w.client.Upload(t.Context(), strings.NewReader("the owner's upload"))
+	l.must(err)
+	for node, isExternal := range map[messages.NodeID]bool{l.id: false, messages.NodeID(external.Id): true} {
+		_, err := n.workerService.AllowBlobs(t.Context(), node, call, own.Id, []string{upload.URL})
+		described, _ := replica.Read(n.model, n.workerService.Describe(peer.Worker{Node: node}).External)
+		if (err != nil) != isExternal || described != isExternal {
+			t.Errorf("external: %t, described as such: %t, reading the upload: %v", isExternal, described, err)
+		}
 	}
 }
 

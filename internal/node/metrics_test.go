@@ -123,6 +123,9 @@ func TestMetricsFollowCalls(t *testing.T) {
 		{"flow_members", []string{"state", "alive"}, 1},
 		{"flow_last_backup_timestamp_seconds", nil, 0},
 		{"flow_paused", nil, 0},
+		{"flow_disks_stalled", nil, 0},
+		{"flow_disk_hold", nil, 0},
+		{"flow_blob_losses_total", nil, 0},
 		{"flow_slots", nil, 1},
 		{"flow_slots_assigned", nil, 1},
 		{"flow_workers", nil, 1},
@@ -165,6 +168,12 @@ func TestMetricsFollowCalls(t *testing.T) {
 			t.Errorf("%s is not above 0", name)
 		}
 	}
+	for _, part := range []string{"log", "state"} {
+		if after.sum(t, "flow_data_bytes", "part", part) <= 0 {
+			t.Errorf("the %s has no size", part)
+		}
+	}
+	w.until("the demand to be exported", func() bool { return scrapeOf(t, address)["flow_unserved_calls"] != nil })
 	for name, family := range after {
 		checkFamily(t, name, family)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/repair"
@@ -25,6 +26,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/shutdown"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
 )
 
 // supervised is a server that restarts as it does in flow-node.
@@ -223,6 +225,32 @@ func TestASingleNodeHealsItsLogAndItsRecords(t *testing.T) {
 	}
 	s.start(t)
 	w.until("the node to be ready again", s.ready)
+
+	t.Run("the scrub covers each record", func(t *testing.T) {
+		for facts, names := range map[string][]string{"": {"identity", "met", trust.KeysFile}, "secret": {"identity", "met", trust.KeysFile, trust.SecretFile}} {
+			s := newIdleServer(t, facts).bootstrap(0)
+			files, err := s.scrubbedFiles()
+			s.must(err)
+			var paths, small []string
+			for _, f := range files {
+				paths = append(paths, f.Path)
+				if name := filepath.Base(f.Path); f.Path == s.dataFile(name) && name != "groups" && name != "state" {
+					small = append(small, name)
+					s.must(os.WriteFile(f.Path, []byte("damaged"), 0o600))
+					if err := f.Read(nil); !errors.Is(err, raftstore.ErrHealable) {
+						t.Errorf("%s: got %v, want damage that can be healed", name, err)
+					}
+					s.must(errors.Join(f.Heal(t.Context()), f.Read(nil)))
+				}
+			}
+			if i := slices.Index(paths, s.replicas.Get(1).Dir()); i < 0 || files[i].Heal == nil {
+				t.Errorf("the log of a replica cannot be healed")
+			}
+			if slices.Sort(names); !slices.Equal(small, names) || !slices.IsSorted(paths) {
+				t.Errorf("the scrub reads %v, want %v among them, in order", paths, names)
+			}
+		}
+	})
 }
 
 func TestTwoDamagedServersWaitForAnOperator(t *testing.T) {

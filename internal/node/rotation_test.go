@@ -1,10 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -20,7 +22,7 @@ import (
 // nodeWithSecret returns a node that has started as far as loading its secret.
 func nodeWithSecret(t *testing.T, c config.Config) *Node {
 	t.Helper()
-	c.Announce = io.Discard
+	c.Announce = cmp.Or(c.Announce, io.Discard)
 	c.Key = strings.Repeat("A", 43) + "=" // an explicit gossip key, because this test has no gossip
 	directory, err := identity.Open(t.TempDir(), "a", "a")
 	if err != nil {
@@ -96,8 +98,34 @@ func TestOldFlagsWorkAfterRotation(t *testing.T) {
 		step(t, n, name, next)
 	}
 	for what, c := range map[string]config.Config{"the secret": c, "an invite": {Data: c.Data, Join: []string{invite}}, "both": {Data: c.Data, Secret: given, Join: []string{invite}}} {
+		c.Announce = new(transcript)
 		if n := nodeWithSecret(t, c); !n.identity.Authority().Is(next) {
 			t.Errorf("started with %s of before, it has that again", what)
 		}
+		if c.Join != nil {
+			wantMatch(t, what, c.Announce, "continuing with the stored network secret")
+		}
 	}
+
+	os.Remove(filepath.Join(c.Data, trust.SecretFile))
+	if n := nodeWithSecret(t, c); n.identity == nil || !n.identity.Authority().Is(before) {
+		t.Error("without a stored secret, the node does not use the one in its flags")
+	}
+
+	t.Run("a new invitation fetches the new secret", func(t *testing.T) {
+		out := new(transcript)
+		server := readyWorld(t, 1, withAuthentication, func(c *config.Config) { c.Announce = io.MultiWriter(c.Announce, out) }).nodes[0]
+		c := config.Config{Data: t.TempDir(), Announce: out}
+		if err := server.identity.Authority().Secret().Replace(filepath.Join(c.Data, trust.SecretFile)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := server.rotate(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		c.Join = []string{server.identity.Invites(server.publicAddresses).Invite(time.Now().Add(time.Hour))}
+		if !nodeWithSecret(t, c).identity.Authority().Is(server.identity.Authority().Secret()) {
+			t.Error("the node has another secret than the server")
+		}
+		wantMatch(t, "the output", out, "rotated the network secret.*rotated while this node was down")
+	})
 }

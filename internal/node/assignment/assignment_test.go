@@ -36,8 +36,8 @@ func TestAPausedNetworkHasNoSpareSlots(t *testing.T) {
 		if err != nil || r.Reply.GetError() != nil {
 			t.Fatalf("%T: %v, %v", step.do, r.Reply, err)
 		}
-		if a := Read(state, uint64(i+1), "a"); a.Lends != step.spares {
-			t.Errorf("after %v there are spare slots: %t", step.do, a.Lends)
+		if a := Read(state, uint64(i+1), "a"); a.Lends != step.spares || a.Paused != proto.Equal(step.do, set(true)) {
+			t.Errorf("after %v there are spare slots: %t, and the network is paused: %t", step.do, a.Lends, a.Paused)
 		}
 	}
 }

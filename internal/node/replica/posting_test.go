@@ -20,6 +20,13 @@ func (poster) Apply(tx kv.Tx, _ uint64, _ int64, c messages.Command) (messages.R
 	return messages.Result{}, nil
 }
 
+type prefetching struct {
+	kv.Tx
+	keys []string
+}
+
+func (p *prefetching) Prefetch(key []byte) { p.keys = append(p.keys, string(key)) }
+
 func TestCommandThatPutsMessagesSaysSo(t *testing.T) {
 	m := OutboxTracker{raftstore.OneByOne(poster{}.Apply)}
 	for body, want := range map[string]bool{"": false, "x": true} {
@@ -28,4 +35,17 @@ func TestCommandThatPutsMessagesSaysSo(t *testing.T) {
 			t.Errorf("a command with body %q: posted %v, %v; want %v", body, r[0].Posted, err, want)
 		}
 	}
+
+	t.Run("prefetches are forwarded", func(t *testing.T) {
+		m := OutboxTracker{raftstore.OneByOne(func(tx kv.Tx, _ uint64, _ int64, _ messages.Command) (messages.Result, error) {
+			tx.(kv.Prefetcher).Prefetch([]byte("k"))
+			return messages.Result{}, nil
+		})}
+		able := &prefetching{Tx: kv.NewMap()}
+		for _, tx := range []kv.Tx{able, kv.NewMap()} {
+			if _, err := m.ApplyEntry(tx, 1, 1, make([]messages.Command, 1)); err != nil || len(able.keys) != 1 {
+				t.Errorf("%T: prefetched %q: %v", tx, able.keys, err)
+			}
+		}
+	})
 }

@@ -288,6 +288,10 @@ func TestEndpoint(t *testing.T) {
 		got := "off"
 		if config, err := Load(test.flag, discard); err != nil {
 			got = "error"
+			var log strings.Builder
+			if Start(nil, test.flag, "a", nil, slog.New(slog.NewTextHandler(&log, nil))); !strings.Contains(log.String(), "tracing is off") {
+				t.Errorf("--traces %q with %s: the log is %q", test.flag, test.variables, &log)
+			}
 		} else if config != nil {
 			got = config.endpoint.String()
 		}

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/status"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestEmbeddedServerExplainsWhyItIsNotReady(t *testing.T) {
+	s := newIdleServer(t, "").bootstrap(0)
+	want := func(what, pattern string) {
+		t.Helper()
+		var report status.Readiness
+		s.until("the leaders to respond", func() bool {
+			_, r := s.ready()
+			report = r.(status.Readiness)
+			return !strings.Contains(fmt.Sprint(report.Missing), "cannot find the group's leader")
+		})
+		_, version := s.ownVersion()
+		wantMatch(t, what, fmt.Sprint(report.Ready, report.Missing, version != nil), pattern)
+	}
+	s.config.External = &messages.ExternalCode{Processor: "own"}
+	want("level 0", `^false \[the new network has not set its feature level yet\] false$`)
+	for _, level := range []uint32{1, messages.LevelEmbeddedServers - 1} {
+		s.raise(level)
+		want("below the level", fmt.Sprintf(`^false \[the network is at feature level %d, but embedded servers need level 13.*\] true$`, level))
+	}
+	s.self.Boot++
+	want("after a restart", `^false \[the network has not registered this node since it started\] false$`)
+	s.self.Boot--
+	s.raise(messages.LevelEmbeddedServers)
+	want("at the level", `^false \[the network has not registered this node's version yet\] false$`)
+	s.draining.Store(true)
+	want("while stopping", `^false \[the node is stopping\]`)
+	s.config.External = nil
+	want("an ordinary server", `^true \[\]`)
+
+	t.Run("only invalid handlers fail the program", func(t *testing.T) {
+		invalid := messages.Errorf(messages.Invalid, "load", "", "bad signature")
+		new(Node).onLoad()(invalid) // without a program, there is nothing to notify
+		for err, want := range map[error]string{nil: "<nil>", errors.New("busy"): "<nil>", invalid: "^cannot load the handlers: .*bad signature"} {
+			var failed error
+			n := &Node{config: config.Config{Library: &config.Library{Fail: func(err error) { failed = err }}}}
+			n.onLoad()(err)
+			wantMatch(t, fmt.Sprint(err), failed, want)
+		}
+	})
+}
