@@ -31,6 +31,7 @@ func TestAbandonedSocketTurnsAllCallsIntoDeadLetters(t *testing.T) {
 		if why, _ := partition.Explain(w.State, ID(name), w.Now); why.State != "EXPIRED" || why.Text != "no code" {
 			t.Errorf("call %s: %v", name, why)
 		}
+		equal(t, "history", fmt.Sprint(Events(w.Get(name))), "[received expired]")
 	}
 	w.Is("b", messages.CallState_CANCELLED)
 	w.Socket("C", func(c *messages.ConfigureSocket) { c.Name = "mod.A" })

@@ -12,6 +12,8 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	keystate "github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
@@ -79,8 +81,16 @@ func TestImportWritesOnlyThePartsThatItHas(t *testing.T) {
 		part.Generation = wantImport(w, 0, part, staged).Generation
 	}
 	wantImport(w, 0, &messages.ActorData{ActorId: "ada", State: []byte("{}"), Generation: part.Generation}, created)
-	w.Commit(startOnAda(w, "add"), stateOf(`{"n":1}`))
+	start := startOnAda(w, "add")
+	equal(t, "maps of a method", len(start.Maps), messages.MaxMaps)
+	w.Commit(start, stateOf(`{"n":1}`))
 	wantEntries(w, nil, &messages.MapRange{}, "1=1")
+
+	due := &messages.DueReminder{Method: "add", Due: w.Now + Second, Every: 5000}
+	wantImport(w, 0, &messages.ActorData{ActorId: "eve", Reminders: []*messages.DueReminder{due}}, created)
+	class, _ := actor.FindClass(w.State, "P", "Cart")
+	stored := calls.ReadActor(w.State, keystate.ID{Scope: class.Scope, Name: "eve"})
+	equal(t, "exported actor", proto.Equal(stored, &messages.ActorData{ActorId: "eve", Reminders: []*messages.DueReminder{due}, Written: w.Now}), true)
 }
 
 func TestImportExchangesNoValueUnlessItWritesAllHolders(t *testing.T) {
@@ -99,6 +109,9 @@ func TestImportExchangesNoValueUnlessItWritesAllHolders(t *testing.T) {
 			}
 			w.Do(stateChange("last", `{"email":2}`))
 			configureIndexes(w, uniqueEmail())
+			class, _ := actor.FindClass(w.State, "P", "Cart")
+			_, holders := calls.Holders(w.State, keystate.ID{Scope: class.Scope, Name: "a"}, []byte(`{"email":2}`))
+			equal(t, "holders", len(holders), 2*messages.MaxIndexes)
 		},
 	} {
 		w := importCart(t)
@@ -200,8 +213,9 @@ func TestOnlyTheKeysOfTheNextMethodsArePrefetched(t *testing.T) {
 		w, machine := DurableWorld(t), &partition.Machine{Group: Partition}
 		w.Method("add", c.kind, KeyedBy(&messages.KeyRules{Per: "id", Position: 1}), func(k *messages.ConfigureSocket) { k.Expire = c.expire })
 		tx, invalid := prefetchCounter{kv.NewOverlay(w.State), map[string]int{}}, &messages.Enqueue{Id: ID("invalid").Bytes(), Socket: "add", Arguments: JSONArgs("1.5")}
+		empty := &messages.Enqueue{Id: ID("empty").Bytes(), Socket: "add"}
 		applyUnchecked(t, machine, tx, 1, invalid) // loads the socket
-		applyUnchecked(t, machine, tx, 2, append(Sends("add", append(names(32), longest, longest+"x")...), invalid, BatchOf("add", "batch", 40))...)
+		applyUnchecked(t, machine, tx, 2, append(Sends("add", append(names(32), longest, longest+"x")...), invalid, empty, BatchOf("add", "batch", 40))...)
 		equal(t, "keys at the arrival", fmt.Sprint(tx.counts), c.arrival)
 		clear(tx.counts)
 		applyUnchecked(t, machine, tx, 3, &messages.Grant{Session: "n/1", Slot: "s", Processor: "P", Commit: "c1", Window: 2})

@@ -2,10 +2,12 @@ package calls_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
@@ -124,4 +126,20 @@ func TestDroppedBlockLeavesNoDeadline(t *testing.T) {
 	}
 	w.After(3600 * Second)
 	equal(t, "timers", w.Kept(string(timer.Deadlines)), 0)
+}
+
+func TestDeadlineOfABatchKeepsToItsBudget(t *testing.T) {
+	w := outageWorld(t, deadlineOf(10), func(c *messages.ConfigureSocket) { c.Paused = true })
+	w.Batch("A", "batch", 3)
+	w.Later(10 * Second)
+	for budget := 2; budget <= 4; budget++ {
+		ctx := scratchContext(w)
+		timers := func() []timer.Timer { return slices.Collect(timer.OfKinds(ctx.Tx, timer.BlockDeadline)) }
+		due := timers()[0]
+		timer.Drop(ctx.Tx, due)
+		equal(t, "work", calls.BlockDeadlinePassed(ctx, due, budget), min(budget, 3))
+		equal(t, "ended calls", len(EffectsOf[*messages.Ended](ctx.Effects)), min(budget, 3))
+		equal(t, "the timer continues", len(timers()) > 0, budget < 3)
+	}
+	w.Ticks()
 }

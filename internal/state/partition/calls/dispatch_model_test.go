@@ -397,3 +397,39 @@ func TestCallsInAVersionsQueueObeyLaterRules(t *testing.T) {
 		equal(t, name, len(grantVersion(w, "old", oldVersion, 8)), c.starts)
 	}
 }
+
+func TestNodeThatTheRoutingOmitsGetsNoCallOfItsVersion(t *testing.T) {
+	mode := dispatchMode(2, 100, false)
+	mode.Routing = &messages.QueueRouting{Uniform: true, Nodes: []string{"listed"}, Groups: []uint32{0}}
+	w := dispatchWorld(t, mode)
+	w.Send("A", "a")
+	w.WantStarted(grantVersion(w, "omitted", oldVersion, 1))
+	w.One(grantVersion(w, "listed", oldVersion, 1), "a")
+}
+
+func TestLowerLimitOfAKeyAppliesBeforeItsTimerFires(t *testing.T) {
+	w := outageWorld(t, Sharing("db"))
+	w.Declare(&messages.DeclaredLimit{Name: "db"})
+	w.Grant("a/1", "s", 1)
+	first := w.One(w.Send("A", "a", "b"), "a")
+	w.Do(&messages.ConfigureLimits{Processor: "P", Limits: []*messages.DeclaredLimit{{Name: "db", KeyConcurrency: 1}}})
+	w.WantStarted(w.Grant("a/1", "s", 8))
+	w.One(Starts(w.Ok(first)), "b")
+}
+
+func TestExemptionLeavesTheCallsOfOtherMethodsInTheirQueue(t *testing.T) {
+	w := outageWorld(t)
+	w.Declare(&messages.DeclaredLimit{Name: "db"})
+	w.Do(&messages.OverrideLimit{Processor: "P", Name: "db", Paused: new(true)})
+	w.Method("other", plainMethod, Sharing("db"))
+	w.Method("add", plainMethod, Sharing("db"), func(k *messages.ConfigureSocket) {
+		k.Plugs = []*messages.PlugTo{{Plug: "p", Type: messages.ErrorPlug, Target: "far", Partition: uint32(FarPartition)}}
+	})
+	w.Invoke("other", "ada", "first")
+	w.Invoke("add", "ada", "needed")
+	w.Do(&messages.Throttle{Sources: []string{"add"}, Target: "far", Full: true})
+	w.Do(&messages.Throttle{Sources: []string{"add"}, Target: "far", Full: true, Exempt: [][]byte{ID("needed").Bytes()}})
+	first := w.One(Starts(w.Do(&messages.OverrideLimit{Processor: "P", Name: "db", Clear: true})), "ada")
+	equal(t, "first socket", first.Socket, "other")
+	equal(t, "second socket", w.One(Starts(w.Ok(first)), "ada").Socket, "add")
+}

@@ -125,6 +125,10 @@ func TestADeclaredTypeLeavesOtherLookupsAlone(t *testing.T) {
 	if got, err := lookUp(w, &messages.ActorsQuery{Where: &messages.ActorFilter{Attribute: "a", Start: "9.5"}}); !slices.Equal(got, []string{"x10"}) {
 		t.Errorf("got %q: %v", got, err)
 	}
+	typed := w.Kept("A/j/")
+	configureIndexes(w, &messages.DeclaredIndex{Attribute: "a", Unique: true})
+	w.Ticks()
+	equal(t, "entries that go with the type", typed-w.Kept("A/j/"), 3)
 }
 
 // centsIndex has an index that the current code loads.

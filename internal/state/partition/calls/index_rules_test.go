@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/conditions"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
@@ -93,6 +94,8 @@ func TestIndexLoadsOnlyTheValuesThatCanHaveChanged(t *testing.T) {
 		"user creates an actor":        {"7", edit("new", `{}`), "unavailable [new]"},
 		"user writes a source":         {"7", edit("converted", `{"dollars":3}`), "unavailable [converted]"},
 		"no constructor reads a field": {"", edit("converted", `{"dollars":2,"n":1}`), "ready"},
+		"two edits before a load":      {"7", func(w loadWorld) { edit("a", `{}`)(w); w.Later(1); edit("b", `{}`)(w) }, "unavailable [a b]"},
+		"refresh fails":                {"7", func(w loadWorld) { edit("empty", `{"n":1}`)(w); raise(w.World, nextLoad(w.World), "Down") }, "ready"},
 		"canary of other code": {"7", func(w loadWorld) {
 			serveCommit(w.World, "c1", func(p *messages.ConfigureProcessor) { p.Canary = canary })
 			edit("new", `{}`)(w)
@@ -106,9 +109,13 @@ func TestIndexLoadsOnlyTheValuesThatCanHaveChanged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newLoadWorld(t, c.initial)
 			finishLoad(w.World, nextLoad(w.World), w.index.Loader, "")
-			c.change(w)
+			before := proto.CloneOf(w.index)
+			if c.change(w); proto.Equal(w.index, before) {
+				equal(t, "index before it is declared again", w.status(), c.want)
+			}
 			configureIndexes(w.World, w.index)
 			equal(t, "index", w.status(), c.want)
+			equal(t, "functions that a canary compares", len(partition.CanaryCounts(w.State, "P", w.Now).GetFunctions()), 0)
 		})
 	}
 }
@@ -131,6 +138,12 @@ func TestIndexUsesOnlyValidResultsOfItsOpenLoad(t *testing.T) {
 			raise(w.World, s, "Down")
 			wantUnavailable(w.World, &messages.ActorFilter{Attribute: "cents"}, `"converted" cannot be loaded: its batch failed: Down`)
 			w.Do(stateChange("converted", `{"dollars":3}`))
+		}, "unavailable", reloads},
+		"second failure": {func(w loadWorld, s *messages.Start) {
+			raise(w.World, s, "Down")
+			w.After(10 * Second)
+			configureIndexes(w.World, centsIndex(w.World, "8", "dollars"))
+			raise(w.World, nextLoad(w.World), "Down")
 		}, "unavailable", reloads},
 		"invalid value": {func(w loadWorld, s *messages.Start) { w.index.Loader.Initial = "{"; finish(w, s) }, "unavailable", "unavailable [empty]"},
 		"state changed": {func(w loadWorld, s *messages.Start) {

@@ -1,12 +1,22 @@
 package calls
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -54,6 +64,143 @@ func TestStartDateFollowsTheWallClockExceptForChildren(t *testing.T) {
 		}
 		if got := startDate(ctx, &messages.Enqueue{NotBefore: date, Flowparent: []byte{1}}); got != date {
 			t.Errorf("a child's date %d became %d", date, got)
+		}
+	}
+}
+
+// candidate is a call of a method, with everything that decides how it may run.
+type candidate struct {
+	ctx *apply.Context
+	p   *processor.Processor
+	k   *socket.Socket
+	rec *call.Record
+}
+
+func newCandidate() candidate {
+	const method = messages.FunctionKind_FUNCTION_METHOD
+	c := candidate{ctx: apply.New(kv.NewMap(), 1, 1000, new(apply.Recent), nil), rec: &call.Record{Call: &messages.Call{Kind: method}},
+		k: &socket.Socket{Config: &messages.ConfigureSocket{Processor: "P", Kind: method, RunAhead: true, MaxLength: 1}}}
+	c.ctx.Partition.Level, c.k.Counts.Queued, c.p = messages.FeatureLevel, 1, c.ctx.Processor("P")
+	c.p.Config = &messages.ConfigureProcessor{Commit: "c1", Code: &messages.Code{Commit: "c1"}, Canary: &messages.CanaryRoute{Code: &messages.Code{Commit: "c2"}}}
+	return c
+}
+
+func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
+	decisions := map[string]func(candidate) bool{
+		"chain":    func(c candidate) bool { return canChain(c.ctx, c.p, c.k, c.rec) },
+		"ordinary": func(c candidate) bool { return MayStartLimited(c.k, &limit.Queue{}) },
+		"holder": func(c candidate) bool {
+			return MayStartLimited(c.k, &limit.Queue{Route: limit.Route{Class: limit.Holder}})
+		},
+		"woken": func(c candidate) bool { return c.k.MayLease(true) },
+		"full":  func(c candidate) bool { return CheckRoom(c.ctx, c.k) != nil },
+		"load": func(c candidate) bool {
+			if c.p.SaveState(c.ctx.Tx); c.p.ID == "P" {
+				c.p.SaveConfig(c.ctx.Tx)
+			}
+			return CanLoadIndex(c.ctx.Tx, actor.Index{Loader: actor.Loader{Processor: "P", Commit: "c1", Method: "Cart.add"}})
+		},
+	}
+	for name, c := range map[string]struct {
+		change func(candidate)
+		denied string
+	}{
+		"nothing":                    {func(candidate) {}, ""},
+		"pinned to the current code": {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c1"} }, ""},
+		"pinned to other code":       {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c2"} }, "chain"},
+		"rerun on other code":        {func(c candidate) { c.rec.SameCommit = "c2" }, "chain"},
+		"another call holds":         {func(c candidate) { c.k.Holder.Seq = 7 }, "ordinary"},
+		"socket is draining":         {func(c candidate) { c.k.Stage = socket.Draining }, "full"},
+		"socket is forced to end":    {func(c candidate) { c.k.Stage = socket.Forced }, "ordinary holder woken full"},
+		"processor is leaving":       {func(c candidate) { c.p.Leaving = true }, "load"},
+		"processor is unknown":       {func(c candidate) { c.p.ID = "Q" }, "load"},
+	} {
+		for decision, decide := range decisions {
+			x := newCandidate()
+			if c.change(x); decide(x) == strings.Contains(c.denied, decision) {
+				t.Errorf("%s: the decision %q is wrong", name, decision)
+			}
+		}
+	}
+}
+
+func TestMalformedInputIsRejectedWithoutAPanic(t *testing.T) {
+	c, id := newCandidate(), messages.NewCallID("task", 1, 0)
+	const notUTF8 = "{\"a\":\"\xff\"}"
+	if isJSON(notUTF8) || checkState(c.ctx, []byte(notUTF8)) == "" {
+		t.Error("invalid UTF-8 is accepted as the value of a map, or as a state")
+	}
+	if _, _, x := indexOfLoad(c.ctx.Tx, nil); x != nil {
+		t.Errorf("a load without arguments has the index %v", x)
+	}
+	if _, refusal := Resolve(c.ctx, &messages.Resolution{Call: id.Bytes()}); !errors.Is(refusal, messages.NotFound) {
+		t.Errorf("resolving an unknown call returns %v", refusal)
+	}
+	call.Remember(c.ctx.Tx, id, 1)
+	if _, _, open := PeekParent(c.ctx, &call.Record{Call: &messages.Call{Parent: id.Bytes(), Step: new(messages.Step)}}); open {
+		t.Error("a task that reuses the key of a step's parent has an open round")
+	}
+}
+
+func TestInconsistentStateStopsTheReplica(t *testing.T) {
+	versionSlot := func(c candidate) { slotOfVersion(c.ctx, c.p, "v1", 0, false) }
+	for name, c := range map[string]struct {
+		use  func(candidate)
+		want string
+	}{
+		"journal without a call": {func(c candidate) {
+			id := messages.NewCallID("parent", 1, 0)
+			call.Remember(c.ctx.Tx, id, 1)
+			(&journal.Head{Seq: 1}).Save(c.ctx.Tx)
+			PeekParent(c.ctx, &call.Record{Call: &messages.Call{Parent: id.Bytes(), Step: new(messages.Step)}})
+		}, "call 1 has no record"},
+		"credit without a slot": {func(c candidate) {
+			c.p.Config.Versions = []string{"v1"}
+			c.p.SetVersionSlot(c.p.Credits.Open(), "v1", 0, true)
+			versionSlot(c)
+		}, "no free slot"},
+		"slot without a credit": {func(c candidate) {
+			l := &slot.Slot{Name: slot.Name{Session: "a/1", Slot: "s"}}
+			l.Bind(c.ctx.Tx, "P", 0)
+			l.Save(c.ctx.Tx)
+			versionSlot(c)
+		}, "no free slot"},
+		"unknown limit": {func(c candidate) { limits.Release(c.ctx, c.k, c.rec) }, "is missing but still in use"},
+		"place that is not taken": {func(c candidate) {
+			(&limit.Limit{ID: limit.ID{Processor: "P"}}).Save(c.ctx.Tx)
+			limits.Release(c.ctx, c.k, c.rec)
+		}, "frees a place that it does not have"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			defer func() {
+				if got := fmt.Sprint(recover()); !strings.Contains(got, c.want) {
+					t.Errorf("the panic is %s, want %q", got, c.want)
+				}
+			}()
+			c.use(newCandidate())
+		})
+	}
+}
+
+func TestStepStaysInTheWideSlotOfItsParent(t *testing.T) {
+	for kind, want := range map[messages.SlotKind]uint32{messages.SlotKind_SLOT_ORDINARY: 1, messages.SlotKind_SLOT_WIDE: 2} {
+		c := newCandidate()
+		idle, own := c.p.Credits.Open(), c.p.Credits.Open()
+		c.p.Credits.Set(idle, 0, true, false)
+		c.p.Credits.Set(own, 1, true, false)
+		c.p.Credits.SetKind(own, kind, 1)
+		if c.rec.Affinity = 2; stepSlot(c.ctx.Tx, c.p, c.rec, false) != want {
+			t.Errorf("with a busy parent's slot of the kind %s, the step does not prefer slot %d", kind, want)
+		}
+	}
+}
+
+// Replicas of different releases must compute the same delay. These are the first outputs for the seed 0.
+func TestDelayAfterALossFollowsSplitMix64(t *testing.T) {
+	for i, random := range []uint64{0xe220a8397b1dcdaf, 0x6e789e6aa1b965f4} {
+		want := 10*time.Second + time.Duration(random%uint64(50*time.Second))
+		if got := lostDelay(new(apply.Context), &call.Record{Call: &messages.Call{Seq: uint64(i + 1)}}); got != want.Microseconds() {
+			t.Errorf("call %d waits %d µs, want %v", i+1, got, want)
 		}
 	}
 }

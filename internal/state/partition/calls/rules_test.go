@@ -114,6 +114,7 @@ func TestMisfitWaitsOnlyForAChangeThatCanHelp(t *testing.T) {
 		{"round is being upgraded", "durable-method send bad-state upgrade edit", "refusal~is using the actor"},
 		{"failed upgrade", "durable-method send deploy:c2 upgrade release bad-state", "misfit=; commit=c1"},
 		{"later turn", "durable-method send suspend:more bad-state deploy:c2", "stalled=true; misfit="},
+		{"arguments record no state", "reader stalls edit send:5 deploy:c2 wait:5 bad-arguments", "misfit=arguments; misfit tag="},
 	})
 }
 
@@ -139,6 +140,9 @@ func TestMissingMethodStallsCallsWhereverTheyWait(t *testing.T) {
 		{"round with a turn does not", "deploy:v2 durable-method send version:v1 missing:v1 suspend:more", "node=a"},
 		{"upgrade does not", "durable-method send deploy:v2 version:v1 missing:v1 upgrade release", "node=a"},
 		{"round stays with its node", "deploy:v1 durable-method send deploy:v2 version:v1 missing:v0~000000000000 release", "node=old"},
+		{"task with the name of a moved method", "deploy:v2 version:v1 missing:v1 send", "node=a"},
+		{"batch from before the socket was a method", "pause batch method missing", "state=QUEUED"},
+		{"class removed during the attempt", "method send remove-class commit", "state=FINISHED"},
 	})
 }
 
@@ -153,6 +157,8 @@ func TestUnpreparedCallTriesEachUsableNodeOnce(t *testing.T) {
 		{"ordinary release", "send node:b release", "state=RUNNING"},
 		{"pause", "send closed-node:b unprepared unprepared", "history=prerun release prerun release; tried nodes=[a]"},
 		{"no pause with a TTL", "ttl:5 send closed-node:b unprepared unprepared", "state=RUNNING; tried nodes=[]"},
+		{"equally idle nodes", "send node:b node:c unprepared", "node=b"},
+		{"slot of another kind", "send alone-node:b unprepared", "state=RUNNING; node=a"},
 	})
 }
 
@@ -171,6 +177,10 @@ func TestCallsPreferTheSlotsThatHaveTheirInstance(t *testing.T) {
 		{"closed home", away + "ok other-call closed-node:a node:c send", "node=b"},
 		{"home with other code", "reader write:300 node:b outdated-node:a send", "node=b"},
 		{"retry", "reader retries write:300 other-call other-call node:b send raise skip-delay", "node=b"},
+		{"busy wide home", "reader write:300 other-call node:b closed-node:a send ok:300 closed-node:b wide node:b send", "node=a"},
+		{"home beyond the concurrency", "reader write:300 node:b closed-node:a other-call node:a concurrency send", "node=b"},
+		{"slot for ticks replaces the home", "reader write:300 revoke beat-node:b node:c send", "node=c"},
+		{"class removed during the attempt", away + "remove-class ok", "state=FINISHED"},
 	})
 }
 
@@ -197,5 +207,21 @@ func TestSharedLimitKeepsTheOtherRulesOfASocket(t *testing.T) {
 		{"TTL", "ttl:5 limit pause batch wait:5", "state=EXPIRED; limit=db"},
 		{"TTL from before the limit", "ttl:5 pause send batch limit:1/h resume wait:5", "state=EXPIRED"},
 		{"TTL of an ordered socket", "ttl:5 ordered limit:1/h send ok batch wait:5", "state=EXPIRED"},
+		{"only a slot for calls that run alone", "limit closed-node:a alone-node:b send", "state=QUEUED"},
+		{"call that runs alone", "alone limit closed-node:a alone-node:b send", "node=b"},
+		{"turn after the function became a task", "durable send limit task suspend:more", "state=RUNNING; limit="},
+		{"task that became a method", "pause send method limit resume", "actor=ada; limit=db"},
 	})
+}
+
+// Another missing method makes the processor read each call before it leases that call.
+func TestBothDispatchersObeyTheProcessor(t *testing.T) {
+	for _, mode := range []string{"restored", "another-missing"} {
+		runScripts(t, []scriptCase{
+			{"paused", mode + " stop send", "state=QUEUED"},
+			{"rate limit", mode + " processor-rate:1/h send send", "state=QUEUED"},
+			{"slot for ticks", mode + " beat closed-node:a send beat-node:b", "node=b"},
+		})
+	}
+	runScripts(t, []scriptCase{{"slot for ticks at level 11", "level:11 beat closed-node:a send beat-node:b", "state=QUEUED"}})
 }

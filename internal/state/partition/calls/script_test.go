@@ -96,7 +96,7 @@ func (s *script) observe(started []*messages.Start) {
 func (s *script) configureSocket(action, argument string) bool {
 	n, _ := strconv.ParseInt(argument, 10, 64)
 	switch k := s.socket; action {
-	case "method", "reader", "durable", "durable-method":
+	case "task", "method", "reader", "durable", "durable-method":
 		k.Kind = map[string]messages.FunctionKind{"method": plainMethod, "reader": readOnlyMethod, "durable-method": durableMethod,
 			"durable": messages.FunctionKind_FUNCTION_DURABLE}[action]
 	case "retries":
@@ -115,6 +115,8 @@ func (s *script) configureSocket(action, argument string) bool {
 		k.Paused = action == "pause"
 	case "ordered":
 		k.Ordered = true
+	case "alone":
+		k.Alone = true
 	case "run-ahead":
 		k.RunAhead = true
 	case "rate":
@@ -145,6 +147,10 @@ func (s *script) configureProcessor(action, argument string) bool {
 		p.Canary = &messages.CanaryRoute{Id: 1, Share: 1, Code: &messages.Code{Commit: "c2"}}
 	case "celery":
 		p.Code.App = messages.AppCelery
+	case "stop":
+		p.Status = "paused"
+	case "concurrency":
+		p.Concurrency = 1
 	case "processor-rate":
 		p.Ratelimit = argument
 	case "on-stall":
@@ -174,6 +180,8 @@ func (s *script) endAttempt(action, argument string) bool {
 	case "raise":
 	case "ok":
 		c.Outcome, c.Result, c.Changes = messages.Outcome_OK, []byte("1"), &messages.Changes{LoadTime: n}
+	case "commit":
+		c.Outcome, c.Result, c.Changes = messages.Outcome_OK, []byte("1"), stateOf("{}")
 	case "suspend":
 		c.Outcome, c.Changes = messages.Outcome_SUSPENDED, &messages.Changes{More: argument == "more"}
 	case "release":
@@ -241,14 +249,20 @@ func (s *script) act(action, argument string) {
 	case "lose":
 		s.grant.Session = fmt.Sprint("a/", s.Index)
 		s.apply(s.grant)
-	case "node", "closed-node", "beat-node", "outdated-node":
+	case "node", "closed-node", "beat-node", "outdated-node", "alone-node":
 		g := &messages.Grant{Session: argument + "/1", Slot: "s", Processor: "P", Commit: "c1", Window: 8, Node: argument, Beat: action == "beat-node"}
 		if g.Spare = g.Beat; action == "closed-node" {
 			g.Window = 0
 		} else if action == "outdated-node" {
 			g.Commit = "c0"
+		} else if action == "alone-node" {
+			g.Kind = messages.SlotKind_SLOT_ALONE
 		}
 		s.apply(g)
+	case "revoke":
+		s.apply(&messages.Revoke{Session: s.grant.Session, Slot: s.grant.Slot})
+	case "remove-class":
+		s.apply(&messages.RemoveClass{Processor: "P", Class: "Cart"})
 	case "other-call":
 		s.Socket("B")
 		s.Send("B", fmt.Sprint(s.Index))
@@ -286,5 +300,6 @@ func (s *script) facts() map[string]any {
 		"tries": c.Tries, "crashes": c.Crashes, "lost": c.Lost, "commit": c.Commit, "node": c.Node, "tried nodes": c.UnpreparedOn,
 		"retrying": k.Retrying, "failed attempts": k.FailedAttempts, "canary": canary, "notices": len(s.notices), "notice": s.notices,
 		"again": s.start.GetAgain(), "runs ahead": s.start.GetRunAhead(), "spacings": spacings, "spacing IDs": len(ids),
+		"actor": s.start.GetActorId(), "misfit tag": c.MisfitTag,
 	}
 }

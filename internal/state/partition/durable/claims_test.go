@@ -293,6 +293,13 @@ func TestOnlyTheStepsSlotIsOfferedTheNextAttempt(t *testing.T) {
 	want(t, "another slot", offered("b/1", "f", 2), false)
 	want(t, "another call", offered("a/1", "g", 2), false)
 	want(t, "another attempt", offered("a/1", "f", 3), false)
+	w.Send("A", "task")
+	want(t, "a task", offered("a/1", "task", 1), false)
+	ended := world{&World{T: t, State: w.State.Clone(), Now: w.Now}}
+	ended.force("f")
+	l, _ := slot.Load(ended.State, slot.Name{Session: "a/1", Slot: "s"})
+	_, ok := durable.OfferedCommit(ended.State, l, ID("f"), 2)
+	want(t, "a call that has ended", ok, false)
 	w.Cancel("f")
 	want(t, "after another lease", offered("a/1", "f", 2), false)
 }

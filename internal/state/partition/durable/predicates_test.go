@@ -11,6 +11,8 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -47,6 +49,10 @@ func TestOnlyANewTimerOfAClaimedTurnIsPostponed(t *testing.T) {
 			}
 		}
 	}
+	ctx := &apply.Context{Tx: kv.NewMap(), Partition: apply.Partition{Level: messages.LevelTurnClaims}}
+	if got := wakeTime(ctx, nil, &journal.Head{Round: journal.Round{Deadline: 1001}}, 1000); got != 1000 {
+		t.Errorf("the first turn's timer has moved to %d", got)
+	}
 }
 
 // The commit a arrived at the time 10, and b at 20. Turns list their branches from the time 30 on.
@@ -72,6 +78,14 @@ func TestRollbackUsesTimesWhereTurnsLackTheirBranches(t *testing.T) {
 			t.Errorf("%v: got %q", c, got)
 		}
 	}
+	c := newClaim()
+	c.ctx.Processor("P").AddSources(c.ctx.Tx, 10, &messages.ConfigureProcessor{Commit: "2~b"})
+	if stepMayCross(c.ctx.Tx, "P", &journal.Head{Pin: "2~b"}, "1~c1") {
+		t.Error("a round without turns has taken a branch")
+	}
+	if c.h.RerunOf, c.h.Rewind.Count = messages.NewCallID("old", 1, 0), 1; isNewRerun(c.h) {
+		t.Error("a rerun that was rewound counts as new")
+	}
 }
 
 func TestPatchesAreLimitedInNumberAndLength(t *testing.T) {
@@ -87,6 +101,11 @@ func TestPatchesAreLimitedInNumberAndLength(t *testing.T) {
 	if slices.Sort(names); !grew || !slices.Equal(set, names) || addPatches(&set, names) {
 		t.Errorf("the set is %q", set)
 	}
+	c, turn := newClaim(), new(messages.Turn)
+	c.h.Pin = "forgotten"
+	if recordBranches(c.ctx, c.k, c.h, turn, &messages.Changes{Patches: names}); turn.Commit != c.h.Pin || len(processor.LoadSources(c.ctx.Tx, "P").Sources) > 0 {
+		t.Errorf("patches of a forgotten source changed the sources, or their turn has the commit %q", turn.Commit)
+	}
 }
 
 func TestUpgradeListsItsWaitsOnlyIfNoneCanBeMissing(t *testing.T) {
@@ -98,5 +117,115 @@ func TestUpgradeListsItsWaitsOnlyIfNoneCanBeMissing(t *testing.T) {
 		if addAnswerChecks(tx, h, start); start.ListsAwaited != want {
 			t.Errorf("with %d waits, the start is %v", waits, start)
 		}
+	}
+	for size, want := range map[int]bool{messages.MaxAnswerSchemas: true, messages.MaxAnswerSchemas + 1: false} {
+		if w := storedWait(newClaim().ctx, &messages.Awaited{Schema: strings.Repeat("x", size)}); w.HasSchema != want {
+			t.Errorf("a schema of %d bytes is stored: %t", size, w.HasSchema)
+		}
+	}
+}
+
+// claim is a step that has just finished, and whose slot claims the next turn of its parent.
+type claim struct {
+	ctx          *apply.Context
+	k            *socket.Socket
+	h            *journal.Head
+	parent, step *call.Record
+}
+
+func newClaim() claim {
+	c := claim{ctx: apply.New(kv.NewMap(), 1, 1000, new(apply.Recent), nil), k: &socket.Socket{Config: &messages.ConfigureSocket{Processor: "P"}},
+		h:      &journal.Head{Seq: 5, Pin: "c1", Round: journal.Round{Turns: 1, Open: 1}},
+		parent: &call.Record{Call: &messages.Call{Attempt: 3, TurnOffered: true, Held: messages.Hold_HOLD_SUSPENDED}},
+		step:   &call.Record{Call: &messages.Call{Id: []byte("step"), Attempt: 1, State: messages.CallState_FINISHED, Step: &messages.Step{Closure: &messages.Closure{Tag: 3}}}}}
+	c.ctx.Partition.Level, c.ctx.Workflows = messages.FeatureLevel, []apply.WorkflowEvent{{Ended: &messages.EndedStep{Call: c.step.Id}}}
+	c.ctx.Processor("P").Config = &messages.ConfigureProcessor{Commit: "c1", Status: processor.Running}
+	return c
+}
+
+func TestEachObstacleAloneRefusesAClaim(t *testing.T) {
+	for name, obstruct := range map[string]func(claim){
+		"":                      func(claim) {},
+		"later attempt":         func(c claim) { c.parent.Attempt++ },
+		"stall":                 func(c claim) { c.parent.Stalled = "mismatch" },
+		"upgrade":               func(c claim) { c.h.Upgrading = true },
+		"woken":                 func(c claim) { c.parent.Held = messages.Hold_HOLD_NONE },
+		"other processor":       func(c claim) { c.k.Config.Processor = "Q" },
+		"socket forced to end":  func(c claim) { c.k.Stage = socket.Forced },
+		"no result":             func(c claim) { c.ctx.Workflows = nil },
+		"result of another one": func(c claim) { c.step.Id = []byte("other") },
+	} {
+		c, l := newClaim(), &slot.Slot{Processor: "P", Commit: "c1", Window: 1}
+		obstruct(c)
+		if accepted := isReserved(c.parent, c.step) && isNextTurn(c.ctx, c.parent, c.h, &messages.Complete{Claim: c.ctx.Now}) &&
+			mayLease(c.ctx, c.k, c.h, l) && takeResult(c.ctx, c.step); accepted != (name == "") {
+			t.Errorf("with the obstacle %q, the claim is accepted: %t", name, accepted)
+		}
+	}
+}
+
+// The parent has the position 5.
+func TestChildBelongsToAnEarlierRunOnlyIfThatIsCertain(t *testing.T) {
+	parent, ended, other := messages.NewCallID("parent", 1, 0), messages.NewCallID("ended", 1, 0), messages.NewCallID("other", 1, 0)
+	for _, c := range []struct {
+		open    messages.CallID // the child that the request waits for
+		rewinds uint32
+		seq     uint64 // of the ended child, or 0 if it is in another partition
+		want    bool
+	}{
+		{open: ended, rewinds: 1, seq: 4},
+		{open: other, want: true},
+		{open: other, rewinds: 1, seq: 6},
+		{open: other, rewinds: 1, seq: 4, want: true},
+		{seq: 4, want: true},
+		{seq: 6},
+		{},
+	} {
+		x := newClaim()
+		if x.h.Rewind.Count = c.rewinds; !c.open.IsZero() {
+			x.h.AddChild(x.ctx.Tx, journal.Child{Request: 1, ID: c.open})
+		}
+		if c.seq != 0 {
+			call.Remember(x.ctx.Tx, ended, c.seq)
+		}
+		if isOfEarlierRun(x.ctx, x.h, &messages.EndedStep{Parent: parent.Bytes(), Call: ended.Bytes(), Step: &messages.Step{Request: 1}}) != c.want {
+			t.Errorf("wrong decision for %+v", c)
+		}
+	}
+}
+
+func TestCodeOfAChildInAnotherPartitionIsKnownOnlyFromItsOwnOutcome(t *testing.T) {
+	id, ctx := messages.NewCallID("child", 2, 0), newClaim().ctx
+	r, neverRan := &messages.Request{Number: 1, Name: "B", Call: id.Bytes()}, []*messages.ChildCommit{{Call: id.Bytes()}}
+	failure := func(of string) *messages.TurnInput {
+		return &messages.TurnInput{State: messages.CallState_FAILED, Error: &messages.Failure{Call: of, Commit: "c1"}}
+	}
+	for name, c := range map[string]struct {
+		outcome *messages.TurnInput
+		far     []*messages.ChildCommit
+		want    string
+	}{
+		"own failure":             {failure(id.String()), nil, "c1 true"},
+		"failure of a grandchild": {failure("other"), nil, " false"},
+		"cancelled":               {&messages.TurnInput{State: messages.CallState_CANCELLED}, neverRan, " true"},
+		"result of a joined call": {&messages.TurnInput{State: messages.CallState_FINISHED}, neverRan, " false"},
+	} {
+		if commit, known := commitOf(ctx, r, c.outcome, c.far); fmt.Sprint(commit, " ", known) != c.want {
+			t.Errorf("%s: got %q and %t, want %q", name, commit, known, c.want)
+		}
+	}
+	h := new(journal.Head)
+	h.AddTurn(ctx.Tx, &messages.Turn{Requests: slices.Repeat([]*messages.Request{r}, maxUnresolved+1)}, 0)
+	if n := len(findRun(ctx, h, &messages.RepairCall{Step: "B", Code: "c1"}).unresolved); n != maxUnresolved {
+		t.Errorf("the API is asked for %d children", n)
+	}
+}
+
+func TestLateTimerOfARewindCancelsNothing(t *testing.T) {
+	c := newClaim()
+	c.h.AddChild(c.ctx.Tx, journal.Child{Request: 1, ID: messages.NewCallID("child", 1, 0)})
+	c.h.Save(c.ctx.Tx)
+	if n := cancelCut(c.ctx, c.h.Seq, 0) + cancelCut(c.ctx, c.h.Seq+1, 0); n != 0 {
+		t.Errorf("after the rewind or its call has ended, the timer cancels %d children", n)
 	}
 }

@@ -194,7 +194,10 @@ func TestParentInAnotherPartitionIsToldThatAnIDIsInUse(t *testing.T) {
 		s := Starts(send(w, 1))[0]
 		send(w, 1)
 		want(t, name+": reports after a duplicate", len(mail[*messages.EndedStep](w)), 0)
-		w.fail(s)
+		if w.fail(s); name == "workflow" {
+			send(w, 1)
+			want(t, "reports after the duplicate of a step that has ended", len(mail[*messages.EndedStep](w)), 1)
+		}
 		send(w, 2)
 		reports := mail[*messages.EndedStep](w)
 		want(t, name+": failure", reports[len(reports)-1].Error.Message, calls.ReasonIDInUse)

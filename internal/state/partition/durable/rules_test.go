@@ -40,6 +40,7 @@ func TestRepairSelectsCallsWhoseStepRanOnTheCode(t *testing.T) {
 		{"resent after a failed trial", "[B] deploy:fix repair:,same-key stall repair:,same-key", "upgrading=true; upgrade error="},
 		{"key with other content", "[B] fail:1 fail repair send:other", "reply~" + ID("f").String()},
 		{"rerun", "[B] answer ask fail:1 fail repair repaired", "unread=1; own run=false; history~repair of call; history~by ada"},
+		{"redrive that has not started", "[B] fail:1 fail window:0 redrive repair", "reply=HAS_RERUN 0"},
 	})
 }
 
@@ -74,6 +75,7 @@ func TestRewindPlansItsCut(t *testing.T) {
 		{"skip-current on old code", "[B] deploy:fix rewind:B,skip-current", "upgrading=true"},
 		{"joins a pending rewind", "[B] rewind:B cancel rewind:B,skip-current", "reply=turn 1, 1 children, 1 open []"},
 		{"keeps a repair's later cut", "deploy:c1 [B] ok:1 [go] deploy:bad upgrade [B] ok:2 deploy:fix repair [go]", "turn=3"},
+		{"rerun that has not started", "[B] fail:1 fail window:0 same-code:2 rewind:B", skipped},
 	})
 }
 
@@ -110,6 +112,7 @@ func TestAnswersAreComparedOnlyWhereAReplayCanChangeThem(t *testing.T) {
 		{"longer hash", "[go:" + strings.Repeat("h", 33) + "] answer", "inputs=[go]"},
 		{"first input", "[go] answer [accepted:1,discarded:1]", "accepted=1; discarded=1"},
 		{"answer after a redrive", "fail redrive answer", "reply~was rerun as call"},
+		{"unread answer counts once", "[go,more] answer fail rerun", "reply=kept [go], dropped []"},
 	})
 }
 
@@ -164,6 +167,7 @@ func TestCallsFollowTheNodesOfTheirVersion(t *testing.T) {
 		{"held step waits for a move", "deploy:v1 send deploy:v2 [step] stall:1", "upgrading=true; children=[waits]"},
 		{"held step at level 13", "level:13 deploy:v1 send deploy:v2 [step] stall:1", "children=[v2]"},
 		{"held step returns to its version", "deploy:v1 send deploy:v2 [step] node:v1 stall:1", "upgrading=false; children=[v1]"},
+		{"code of another processor", stranded + "stall other-processor", "stalled~no node runs; turn=0"},
 	})
 }
 
@@ -183,6 +187,7 @@ func TestStalledChildrenResumeOnlyOnOtherCode(t *testing.T) {
 		{"retry of a stalled call", "stall retry", "reply=true; last event=resumed the call was retried"},
 		{"retry of a healthy call", "[go] retry", "reply=false; last event=prerun"},
 		{"limit of a step at level 13", "level:13 [step:db]", "children=[bad]"},
+		{"step tags a parent that was dropped", "ok:step child:1 forget tag", "state=FINISHED"},
 	})
 }
 
@@ -215,11 +220,12 @@ func TestAttemptNumberIsReservedOnlyForALoneStep(t *testing.T) {
 		{"claimed number is used", "[step] claim:1 release", "reply=accepted; attempt=3"},
 		{"second attempt", "[step] release:1 claim:1", "reply=refused; attempt=3"},
 		{"parallel steps", "[step,step] claim:1 [] ok:2 [step]", "reply=refused; offer=false"},
-		{"parent has ended", "ok:step claim:1", "reply=refused"},
+		{"parent has ended", "ok:step claim:1", "reply=refused; claims stopped=false"},
 		{"paused before the step starts", "send window:0 [step] pause window:8", "offer=false"},
 		{"paused and resumed", "[step] pause resume claim:1", "reply=accepted"},
 		{"function now runs alone", "wide [step] alone claim:1", "reply=refused"},
 		{"level 11", "level:11 [step] claim:1", "reply=accepted; attempt=2"},
+		{"claim of an earlier round", "[step,more] note:1 [continue] claim [step]", "reply=refused; offer=true"},
 	})
 }
 

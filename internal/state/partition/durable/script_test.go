@@ -31,8 +31,9 @@ type script struct {
 	world
 	id     messages.CallID
 	config *messages.ConfigureProcessor
-	reply  string // to the latest repair, rewind, claim or refused command
-	offer  bool   // whether the latest step got an offer
+	reply  string          // to the latest repair, rewind, claim or refused command
+	offer  bool            // whether the latest step got an offer
+	noted  messages.CallID // a child that outlives its round
 }
 
 var scriptCommits = map[string]string{"bad": badCommit, "fix": fixedCommit, "v1": v1, "v2": v2, "v3": v3}
@@ -249,9 +250,18 @@ func (s *script) act(action, argument string) {
 		c.Result = []byte(s.Blob("result"))
 		s.apply(c)
 	case "claim":
-		c := s.completion(s.openChild(n), messages.Outcome_OK)
+		c := s.completion(cmp.Or(s.openChild(n), s.noted), messages.Outcome_OK)
 		c.Claim = s.Now
 		s.reply = map[bool]string{false: "accepted", true: "refused"}[s.apply(c).GetCompleted().ClaimRefused]
+	case "note":
+		s.noted = s.openChild(n)
+	case "tag":
+		c := s.completion(s.id, messages.Outcome_OK)
+		c.SetTags = []string{"a=1"}
+		s.apply(c)
+	case "other-processor":
+		s.Do(&messages.ConfigureProcessor{Processor: "Q", Status: "running", Commit: v3, Code: &messages.Code{Commit: v3}})
+		s.After(Second)
 	case "answer":
 		s.apply(&messages.Answer{Workflow: id, Event: "go", Id: fmt.Sprint(s.Index), Value: []byte(s.Blob("answer"))})
 	case "ask":
@@ -265,9 +275,12 @@ func (s *script) act(action, argument string) {
 	case "redrive":
 		s.Do(&messages.EditDead{Id: id, Arguments: JSONArgs("2")})
 		s.Do(&messages.RedriveDead{Ids: [][]byte{id}})
-	case "rerun": // the script continues with the rerun
+	case "rerun", "same-code": // the script continues with the rerun
 		s.id = ID(fmt.Sprint("rerun ", s.Index))
-		s.apply(&messages.RerunCall{Of: id, FromTurn: uint32(n), Call: &messages.Enqueue{Id: s.id.Bytes()}})
+		m := &messages.RerunCall{Of: id, FromTurn: uint32(n), SameCode: action == "same-code", Call: &messages.Enqueue{Id: s.id.Bytes()}}
+		if e := s.apply(m).GetEnqueued(); e != nil {
+			s.reply = fmt.Sprint("kept ", e.KeptAnswers, ", dropped ", e.DroppedAnswers)
+		}
 	case "child":
 		s.id = s.openChild(n)
 	case "repaired":
@@ -327,7 +340,7 @@ func (s *script) facts() map[string]any {
 		}
 	}
 	return map[string]any{
-		"reply": s.reply, "offer": s.offer, "state": c.State, "error": c.Error.GetType(), "stalled": c.Stalled, "crashes": c.Crashes, "log": string(c.Log),
+		"reply": s.reply, "offer": s.offer, "claims stopped": c.ClaimRefused, "state": c.State, "error": c.Error.GetType(), "stalled": c.Stalled, "crashes": c.Crashes, "log": string(c.Log),
 		"history": strings.Join(history, ", "), "last event": history[len(history)-1], "own run": messages.CallIDFrom(c.Tracking) == s.id,
 		"pin": h.Pin, "upgrading": h.Upgrading, "upgrade error": h.UpgradeError, "rewinds": h.Rewind.Count, "cancelled children": h.Rewind.Open,
 		"waits": len(c.Awaits), "timer": h.Deadline != 0, "escaped": h.Escaped, "children": children, "warnings": s.patchWarnings(),

@@ -123,6 +123,10 @@ func TestChildCallsAreMeasuredApartFromSteps(t *testing.T) {
 		child := w.child("f", 1)
 		w.Later(4 * metric.Second)
 		w.Ok(child)
+		draft := EnqueueOf("F", "draft")
+		draft.Tags = []string{messages.DraftTag}
+		w.suspend(w.One(Starts(w.Do(draft)), "draft"), sends(submit(1, "A")))
+		w.Ok(w.child("draft", 1))
 		want(t, "steps", w.stepRows("F", 0)["A"].Succeeded, 1)
 		children := partition.Metrics(w.State, &messages.MetricsQuery{Sockets: []string{"F"}, Steps: true}, w.Now).Series[0].Children
 		want(t, "rows of child calls", len(children), rows)

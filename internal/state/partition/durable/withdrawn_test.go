@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -52,7 +55,13 @@ func TestWithdrawnCommitGivesWayToWaitingCalls(t *testing.T) {
 			withdraw(w)
 			w.Grant("a/1", "s", 1)
 			want(t, name+": interruptions while no call waits", w.interruptionsAfter(60), 0)
+			config := proto.CloneOf(processor.Load(w.State, "P", nil).Config)
+			paused := proto.CloneOf(config)
+			paused.Status = "paused"
+			w.Do(paused)
 			w.Send("A", old)
+			want(t, name+": interruptions while the processor is paused", w.interruptionsAfter(5), 0)
+			w.Do(config)
 			want(t, name+": interruptions", w.interruptionsAfter(5), 1)
 			want(t, name+": repeated requests", w.interruptionsAfter(5), 1)
 			if w.Answer(hanging, messages.Outcome_RELEASED); socket == "A" {

@@ -88,3 +88,16 @@ func TestLettersOfASocketThatIsGoneAreFoundByItsName(t *testing.T) {
 		}
 	}
 }
+
+func TestRedriveNeedsASocketWithCapacity(t *testing.T) {
+	w := NewWorld(t)
+	w.Do(&messages.Arrive{Id: ID("message").Bytes(), Socket: "unknown", Value: []byte("1")})
+	refusesToRedrive(w, latestDead(w).Id, messages.NotFound, "no longer exists")
+	w.Socket("B")
+	w.Do(&messages.RemoveSocket{Socket: "B"})
+	w.Later(Second)
+	w.Do(&messages.FanOut{Publish: PublishOf("p", ""), Copies: []*messages.Copy{{Id: ID("copy").Bytes(), Socket: "B"}}})
+	w.Socket("B", func(c *messages.ConfigureSocket) { c.MaxLength = 1 })
+	w.Send("B", "waiting")
+	refusesToRedrive(w, latestDead(w).Id, messages.Exhausted, "")
+}

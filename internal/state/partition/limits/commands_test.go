@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/limits"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/limit"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
@@ -92,4 +93,27 @@ func TestPauseOfASnoozeOutlastsAnErasureButNotItsLimit(t *testing.T) {
 	w.Declare()
 	w.declare(&declared{})
 	w.One(w.send("A", "a4"), "a4")
+}
+
+func TestDroppedLimitIsDeletedOnlyWithTheLastSocketOfItsProcessor(t *testing.T) {
+	w := newWorld(t, &declared{})
+	w.Socket("early", func(c *messages.ConfigureSocket) { c.Processor = "Q" })
+	w.Do(&messages.ConfigureLimits{Processor: "Q", Limits: []*declared{{Name: "db"}}})
+	w.Do(&messages.ConfigureLimits{Processor: "Q"})
+	if w.Ticks(); len(limit.All(w.State, "Q")) != 1 {
+		t.Error("the limit was deleted before its processor was configured")
+	}
+	w.Do(&messages.ConfigureProcessor{Processor: "Q"})
+
+	ended := w.send("A", "a1")[0]
+	w.Ok(ended)
+	for _, k := range socket.All(w.State) {
+		w.Do(&messages.RemoveSocket{Socket: k.ID})
+	}
+	w.Do(&messages.RemoveProcessor{Processor: "P"})
+	w.Do(&messages.RemoveProcessor{Processor: "Q"})
+	w.Ticks()
+	if w.Do(&messages.EraseCalls{Ids: [][]byte{ended.Call}}); len(limit.All(w.State, "P")) > 0 {
+		t.Error("the limit has outlived its processor")
+	}
 }

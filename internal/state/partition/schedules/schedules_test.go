@@ -185,9 +185,23 @@ func TestSuspendedScheduleKeepsItsMissedTicks(t *testing.T) {
 	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Suspended = true })
 	w.Later(3 * Second)
 	w.Refuse(messages.Conflict, "paused or disabled", tickAt(w, AMomentAgo+Second))
+	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Suspended, c.Schedule.Owner = true, "bob" })
+	if s := scheduleOf(w); s.Resumed != 0 {
+		t.Errorf("the schedule is still suspended, but is %v", s)
+	}
 	w.Socket("S", everySecond)
 	if s := scheduleOf(w); s.Since != AMomentAgo || s.Resumed != w.Now {
 		t.Errorf("the resumed schedule is %v", s)
 	}
 	w.Do(tickAt(w, AMomentAgo+2*Second))
+}
+
+func TestBackfillStopsAtAFullMailbox(t *testing.T) {
+	w := scheduled(t, func(c *messages.ConfigureSocket) { c.MaxLength = 2 })
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelNamedSchedules})
+	m := &messages.Backfill{Socket: "S", Call: &messages.TickCall{}, Ticks: []int64{w.Now - 3*Second, w.Now - 2*Second, w.Now - Second}}
+	if r := w.Do(m).Reply.GetTicked(); r.Calls != 2 || r.Stopped.GetKind() != messages.ErrorKind(messages.Exhausted) {
+		t.Errorf("the reply is %v", r)
+	}
+	w.WantHeld("S", 2, true)
 }

@@ -50,6 +50,10 @@ func TestEndedCallsGoToSinksInTheOrderOfTheirEnds(t *testing.T) {
 	if p := progress(w, "pg"); p.Behind != 2 || p.Since != w.Now || p.Name != "mod.A" {
 		t.Errorf("behind: %v", p)
 	}
+	isOne := func(c *messages.Call) bool { return messages.CallIDFrom(c.Id) == ID("one") }
+	if got := sinks.ShipmentTo(w.State, "pg", "A", 9, 1<<20, isOne); len(got.Calls) != 1 || !isOne(got.Calls[0]) || !slices.Equal(got.Skipped, []uint64{got.From}) {
+		t.Errorf("a sink that selects one call gets %+v", got)
+	}
 	if got := shipped(w, "pg", "A", 1); !slices.Equal(got, []string{`"three"`}) {
 		t.Errorf("first came %v", got)
 	}

@@ -157,3 +157,32 @@ func TestAMessageFromBeforeTheUpgradeIsADuplicate(t *testing.T) {
 	w.Do(next(w, after))
 	wantCounts(w, &messages.SourceCounts{Calls: 1, Duplicates: 1})
 }
+
+func TestOnlyChildrenThatWaitForAWorkerNameTheirAncestors(t *testing.T) {
+	parent := ID("parent").Bytes()
+	child := func(parent []byte, delay int64) proto.Message {
+		return &messages.Enqueue{Id: ID("child").Bytes(), Socket: "A", Parent: parent, Tracking: parent, Delay: delay}
+	}
+	for name, c := range map[string]struct {
+		send      proto.Message
+		limit     string
+		ancestors int
+	}{
+		"child":          {child(parent, 0), "", 2},
+		"shared limit":   {child(parent, 0), "db", 2},
+		"delayed":        {child(parent, 1000), "", 0},
+		"without parent": {child(nil, 0), "", 0},
+		"through a plug": {&messages.Arrive{Id: ID("child").Bytes(), Socket: "A", Plug: "p", PlugName: "p", Parent: parent, Tracking: parent, Value: []byte("1")}, "", 0},
+	} {
+		w := NewWorld(t)
+		w.Do(&messages.SetFeatureLevel{Level: messages.LevelSharedLimits})
+		w.Declare(&messages.DeclaredLimit{Name: "db"})
+		w.Socket("A", Sharing(c.limit))
+		w.Send("A", "root")
+		w.Do(c.send)
+		w.Socket("A", Sharing(c.limit), func(k *messages.ConfigureSocket) { k.MaxLength = 1 })
+		if got := sources.QueryPressure(w.State, &messages.PressureQuery{All: true}); len(got) != 1 || len(got[0].Ancestors) != c.ancestors {
+			t.Errorf("%s: got %v, want %d ancestors", name, got, c.ancestors)
+		}
+	}
+}

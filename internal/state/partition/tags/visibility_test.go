@@ -26,3 +26,27 @@ func TestCodeSeesTagsUnlessItsResultIsOrWasCached(t *testing.T) {
 		}
 	}
 }
+
+func TestStepSeesAllTagsOfItsParentOnlyIfItHasNoneStored(t *testing.T) {
+	w := newWorld(t)
+	for _, c := range []struct {
+		socket string
+		run    *messages.RunTags
+		want   int
+	}{{"F", nil, 1}, {"F", runTags("a=2"), 0}, {"unknown", nil, 0}} {
+		start := &messages.Start{Turn: &messages.TurnStart{Step: new(messages.StepStart)}}
+		step := &messages.Call{RunTags: c.run, Step: &messages.Step{Closure: new(messages.Closure)}}
+		if tags.AddToStep(w.State, start, step, &messages.Call{Socket: c.socket, Tags: []string{"a=1"}}); len(start.Turn.Step.Tags) != c.want {
+			t.Errorf("%+v: the step sees %v", c, start.Turn.Step)
+		}
+	}
+}
+
+func TestProtectedRunTagStillMatchesAsAnOrdinaryOne(t *testing.T) {
+	tag := []string{"a=1"}
+	for ordinary := range 2 {
+		if got := tags.Match(&messages.Call{Tags: tag[:ordinary], RunTags: tags.New(tag, tag)}, tag, true); got != (ordinary == 1) {
+			t.Errorf("with %d ordinary tags, the call matches: %t", ordinary, got)
+		}
+	}
+}

@@ -54,4 +54,7 @@ func TestActiveReadsTheStoreOnlyForKeysThatItLacks(t *testing.T) {
 			t.Fatalf("operation %d: Get reads the store %d times, and the cache counts %d of %d bytes", i, store.reads, a.bytes, total)
 		}
 	}
+	if _, ok := a.Get(nil); ok {
+		t.Error("the empty key exists")
+	}
 }

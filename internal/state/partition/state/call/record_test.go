@@ -1,8 +1,11 @@
 package call
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -27,5 +30,43 @@ func BenchmarkEncode(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		appendRecord(nil, r)
+	}
+}
+
+func TestDamagedRecordsStopTheReplica(t *testing.T) {
+	store, truncated := kv.NewMap(), []byte{0x0a, 9}
+	PutEncoded(store, 1, truncated)
+	durable := &Record{Call: &messages.Call{Seq: 1, Kind: messages.FunctionKind_FUNCTION_DURABLE, Attempt: 1, State: messages.CallState_RUNNING}}
+	for want, read := range map[string]func(){
+		"is truncated":     func() { decodeRelatives(append([]byte{0, 0}, truncated...), new(messages.Call)) },
+		"run tags":         func() { decodeRunTags(truncated) },
+		"decode arguments": func() { Arguments(store, durable) },
+	} {
+		t.Run(want, func(t *testing.T) {
+			defer func() {
+				if got := fmt.Sprint(recover()); !strings.Contains(got, want) {
+					t.Errorf("the panic is %s", got)
+				}
+			}()
+			read()
+		})
+	}
+}
+
+func TestPredicatesOfARecordNeedAllTheirConditions(t *testing.T) {
+	const step = messages.FunctionKind_FUNCTION_STEP
+	for i, c := range []struct {
+		rec           *Record
+		bare, stopped bool
+	}{
+		{&Record{Call: &messages.Call{Kind: step}}, true, false},
+		{&Record{Call: &messages.Call{Kind: step, Size: 1}}, false, false},
+		{&Record{Call: &messages.Call{Kind: step}, Block: 1}, false, false},
+		{&Record{Call: &messages.Call{Overdue: true, State: messages.CallState_FAILED}}, false, true},
+		{&Record{Call: &messages.Call{Overdue: true, State: messages.CallState_FINISHED}}, false, false},
+	} {
+		if c.rec.IsBareStep() != c.bare || c.rec.Stopped() != c.stopped {
+			t.Errorf("record %d: IsBareStep is %t, and Stopped is %t", i, c.rec.IsBareStep(), c.rec.Stopped())
+		}
 	}
 }

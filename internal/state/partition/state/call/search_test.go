@@ -2,6 +2,7 @@ package call
 
 import (
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -82,7 +83,8 @@ func TestSearchesFindEverythingOnceUnderEveryLimit(t *testing.T) {
 
 func TestInputShowsTheStartOfTheArguments(t *testing.T) {
 	full := strings.Repeat("1", maxInput)
-	for given, want := range map[string]string{"": "", "1 2 n=3": "1, 2, n=3", full: full, full + "1": full + "…", full + " 2": full + "…", full[1:] + "é": full[1:] + "…"} {
+	large := string(messages.ReferenceTo(make([]byte, 1<<20)).Value())
+	for given, want := range map[string]string{"": "", large: "(1048576 bytes)", "1 2 n=3": "1, 2, n=3", full: full, full + "1": full + "…", full + " 2": full + "…", full[1:] + "é": full[1:] + "…"} {
 		store, args, rec := kv.NewMap(), new(messages.Arguments), &Record{Call: &messages.Call{Seq: 1}}
 		for text := range strings.FieldsSeq(given) {
 			if name, value, ok := strings.Cut(text, "="); ok {
@@ -95,5 +97,37 @@ func TestInputShowsTheStartOfTheArguments(t *testing.T) {
 		if FillInput(store, rec); rec.Input != want {
 			t.Errorf("got %q, want %q", rec.Input, want)
 		}
+	}
+}
+
+// droppedCalls is a store that has only the remains of dropped calls.
+type droppedCalls struct{ kv.View }
+
+func (droppedCalls) Scan(from, _ []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(_, _ []byte) bool) {
+		for seq := uint64(1); strings.HasPrefix(string(from), records) && seq <= 2*maxSearched && yield(key(records, seq), []byte{0}); {
+			seq++
+		}
+	}
+}
+
+func TestSearchReadsALimitedNumberOfRecords(t *testing.T) {
+	if found, next := Search(droppedCalls{}, 0, 1, nil); len(found) > 0 || next != maxSearched+1 {
+		t.Errorf("the search has found %v, and continues at %d", found, next)
+	}
+}
+
+func TestOnlyOpenCallsAwaitTheDeadlineOfTheirBlock(t *testing.T) {
+	store := kv.NewMap()
+	PutBlock(store, &messages.Call{Id: messages.NewCallID("batch", 1, 0).Bytes(), Seq: 1, State: messages.CallState_QUEUED, DeadlineAt: 9, SharesDeadline: true,
+		Events: []*messages.Event{{Name: Received}}}, slices.Repeat([]*messages.Arguments{{}}, 5), 0)
+	for i, change := range []func(*Record){func(*Record) {}, func(r *Record) { r.Overdue = true }, func(r *Record) { r.State = messages.CallState_FINISHED }} {
+		rec := At(store, Place{Seq: uint64(i + 1), Block: 5})
+		change(rec)
+		new(Recent).Put(store, rec)
+	}
+	Drop(store, At(store, Place{Seq: 4, Block: 5}), new(Dropping))
+	if got := OpenBlock(store, 5).WithDeadline(store); !slices.Equal(got, []Place{{Seq: 1, Block: 5}, {Seq: 5, Block: 5}}) {
+		t.Errorf("got %v, want the first and the last call", got)
 	}
 }

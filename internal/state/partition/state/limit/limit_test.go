@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -77,7 +78,10 @@ func compareOffers(view kv.View, l *Limit, waiting []waitingCall, turns []string
 			if got := slices.Collect(k.Calls(view, q.Number)); !slices.Equal(got, lane) {
 				return fmt.Errorf("key %s has %v, want %v", name, got, lane)
 			}
-			want = append(want, Entry{lane[0].Priority, k.Ticket, name})
+			for first := range k.Calls(view, q.Number) { // a reader can stop early
+				want = append(want, Entry{first.Priority, k.Ticket, name})
+				break
+			}
 		}
 		slices.SortStableFunc(want, byPriority)
 		if got := slices.Collect(l.Offers(view, q)); !slices.Equal(got, want) {
@@ -85,4 +89,27 @@ func compareOffers(view kv.View, l *Limit, waiting []waitingCall, turns []string
 		}
 	}
 	return nil
+}
+
+func TestDamagedListsStopTheReplica(t *testing.T) {
+	store, first := kv.NewMap(), Entry{Order: 1}
+	for i, c := range []struct {
+		use  func()
+		want string
+	}{
+		{func() { new(Key).Lane(1) }, "has no call in queue 1"},
+		{func() { new(Limit).Queue(1) }, "has no queue 1"},
+		{func() { new(List).remove(store, listName{}, first) }, "does not have the entry"},
+		{func() { (&List{1, first}).remove(store, listName{}, Entry{Order: 2}) }, "does not have the entry"},
+		{func() { (&List{2, first}).remove(store, listName{}, first) }, "but has none"},
+	} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			defer func() {
+				if got := fmt.Sprint(recover()); !strings.Contains(got, c.want) {
+					t.Errorf("the panic is %s, want %q", got, c.want)
+				}
+			}()
+			c.use()
+		})
+	}
 }

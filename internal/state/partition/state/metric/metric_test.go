@@ -95,3 +95,12 @@ func TestPressureCostsResolutionButNoCalls(t *testing.T) {
 		}
 	}
 }
+
+func TestNumbersOfStepsSkipThoseInUseWhenTheyWrap(t *testing.T) {
+	store := kv.NewMap()
+	first := newStepSeries(store)
+	store.Set([]byte(stepCounter), []byte{0xff, 0xff, 0xff, 0xff})
+	if next := newStepSeries(store); !IsStep(first) || next != first+1 {
+		t.Errorf("the numbers are %d and %d", first, next)
+	}
+}

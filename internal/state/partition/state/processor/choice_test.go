@@ -292,6 +292,10 @@ func TestRoutesNeedTheVersionTheFunctionAndTheGroup(t *testing.T) {
 			t.Errorf("the beat slot or the route differs from %+v", c)
 		}
 	}
+	routing.Uniform, routing.Beat = false, nil
+	if _, usable := p.GroupOf("out/1", true); !usable {
+		t.Error("a beat slot is unusable although the ticks have no route")
+	}
 	for i := range 16 {
 		p.VersionQueue(fmt.Sprint(i&1), uint32(i&2), i&4 != 0)
 	}
@@ -331,4 +335,12 @@ func TestSourcesAreOrderedByTheirFirstArrival(t *testing.T) {
 			t.Errorf("%d keys remain after the deletion", store.Len())
 		}
 	}
+	store := kv.NewMap()
+	store.Set(sourcesKey("P"), []byte{0xff})
+	defer func() {
+		if got := fmt.Sprint(recover()); !strings.Contains(got, "cannot decode the sources") {
+			t.Errorf("with damaged sources, the panic is %s", got)
+		}
+	}()
+	LoadSources(store, "P")
 }
