@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"strconv"
 	"strings"
 	"testing"
@@ -53,6 +54,11 @@ func TestAgentFollowsItsScripts(t *testing.T) {
 }
 
 func (s *agentScript) Retire(context.Context, []messages.Environment) error { return nil }
+
+func (s *agentScript) Write(line []byte) (int, error) {
+	s.note("log", details(string(line)))
+	return len(line), nil
+}
 
 func (s *agentScript) Shared(string) (all []SharedProcess) {
 	for _, p := range s.Processes {
@@ -151,6 +157,8 @@ func (s *agentScript) act(verb string, arguments []string) {
 		s.receive(&runnerWarned{keyOf("p", &messages.Processor{ResolvedCommit: text}).code(), "warning of " + text})
 	case "compared":
 		s.receive(&packagesCompared{a.builds.known[keyOf("p", s.processor)], []string{text}})
+	case "logging": // warnings become effects
+		a.system.Log = slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	case "lends":
 		a.cpus.lend(a.cpus.join(nil, "p", usual))
 		s.receive(&crowded{"p"})

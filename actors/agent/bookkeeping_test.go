@@ -160,6 +160,10 @@ func TestBuildProblemsAreSortedByUrgencyAndProcessor(t *testing.T) {
 		if want := "p failed, q failed, p warning, q warning, r warning"; strings.Join(got, ", ") != want {
 			s.t.Errorf("got %q, want %s", got, want)
 		}
+		end := strings.Repeat("x", maxProblem-1)
+		if a.builds.known[environmentOf(now.Standby[1])].message = "é" + end; a.buildProblems(now)[0].Message != end {
+			s.t.Error("a long message is not cut to its last whole characters")
+		}
 		for _, why := range []string{"", "a thread"} {
 			a.builds.templates = unforkedTemplates{why: why}
 			if a.builds.unforked(messages.Environment{}) != why || strings.Contains(log.String(), "not forked") != (why != "") {

@@ -40,6 +40,7 @@ func TestDecisionsAboutJobs(t *testing.T) {
 		"shell command":              func(j *job) { j.environment.Shell = "true" },
 		"connection":                 func(j *job) { j.environment.Language = messages.Builtin },
 		"no concurrency":             func(j *job) { j.environment.Concurrency = 0 },
+		"a GPU":                      func(j *job) { j.key.resources = "gpu=1" },
 		"fenced":                     func(j *job) { j.lostAfter = 1 },
 		"a fraction that runs alone": func(j *job) { j.kind, j.terms.size = messages.SlotKind_SLOT_ALONE, 100 },
 		"ordinary slot":              func(j *job) { j.kind = messages.SlotKind_SLOT_ORDINARY },
@@ -50,7 +51,7 @@ func TestDecisionsAboutJobs(t *testing.T) {
 		return j.firstSharing(2) != nil
 	}, changes[*job]{"no concurrency": func(j *job) { j.environment.Concurrency = 0 }})
 
-	// Each kind of change includes the one before it.
+	// A change that needs a new worker also needs a new lane, and either must reach the slot.
 	workers := changes[*job]{
 		"processor":   func(j *job) { j.processor = "q" },
 		"commit":      func(j *job) { j.commit = "c2" },
@@ -179,6 +180,17 @@ func TestDecisionsAboutExchanges(t *testing.T) {
 		"the other has loaded":       func(x workerExchange) { x.taker.loading.onEvents(Ready{}) },
 		"both are the same":          func(x workerExchange) { x.taker.loading.workerHandle = x.held },
 	})
+	var on *stage
+	checkDecision(t, "a slot learns that another asks", func(s *stage) workerExchange { on = s; return newWorkerExchange(s) }, func(x workerExchange) bool {
+		asking := *x.taker
+		x.cpus.withdraw(asking.claim)
+		x.cpus.ready(x.claim, 9, warm{x.held, x.job})
+		x.cpus.ask(asking)
+		return len(on.takeInbox()) > 0
+	}, changes[workerExchange]{
+		"it has no worker":  func(x workerExchange) { x.held = nil },
+		"another processor": func(x workerExchange) { x.claim.share = new(share) },
+	})
 }
 
 // twoSlots returns a node with 100 bytes and two CPUs. Its slots p and q may use 60 bytes each.
@@ -295,6 +307,10 @@ func TestDecisionsAboutPinnedWorkers(t *testing.T) {
 		"one fewer":        func(w borrowedWorker) { w.pool.idle = w.pool.idle[1:] },
 		"fractional slots": func(w borrowedWorker) { w.code.sharing.Processes = 0 },
 	})
+	onStage(t, func(s *stage) {
+		newPinnedPool(s, 0).borrow(new(pinnedCode), nil)
+		s.expect("an older commit needs no manifest", "prestart (manifest false)")
+	})
 }
 
 func TestDecisionsAboutMethods(t *testing.T) {
@@ -331,6 +347,13 @@ func TestDecisionsAboutMethods(t *testing.T) {
 	checkDecision(t, "a call overtakes a read", func(*stage) *lease { return &lease{start: &messages.Start{Order: 1}} }, func(l *lease) bool {
 		return (&leaseQueue{leases: []*lease{{start: &messages.Start{Order: 2}, read: new(read)}}}).insert(l) == 0
 	}, changes[*lease]{"the same position": func(l *lease) { l.start.Order++ }})
+	checkDecision(t, "a running read extends a call's wait at its home", func(*stage) *leaseQueue {
+		return &leaseQueue{leases: []*lease{{read: new(read)}}, fed: 1, since: time.Now()}
+	}, func(q *leaseQueue) bool {
+		l := &lease{start: &messages.Start{HomeWait: 300}, leaves: time.Now().Add(200 * time.Millisecond)}
+		(&home{queue: q}).extendWait(l, time.Now())
+		return time.Until(l.leaves) != 200*time.Millisecond
+	}, changes[*leaseQueue]{"it started before the call arrived": func(q *leaseQueue) { q.since = q.since.Add(-time.Second) }})
 }
 
 func TestDecisionsOfAnOwner(t *testing.T) {
@@ -373,5 +396,28 @@ func TestDecisionsOfAnOwner(t *testing.T) {
 		"it has not started":  func(o *owner) { o.begun = false },
 		"it was recalled":     func(o *owner) { o.fed = nil },
 		"it may have expired": func(o *owner) { o.fence = time.Now() },
+	})
+}
+
+func TestDecisionsAboutRateLimits(t *testing.T) {
+	reserve := func(s *spacer, id uint64) bool {
+		_, ok := s.reserve(&messages.Spacing{Id: id, Interval: 1, PerLease: true}, &lease{start: new(messages.Start), received: time.Now()}, time.Now())
+		return ok
+	}
+	checkDecision(t, "a call waits on this node", func(*stage) *spacedLimit { return &spacedLimit{interval: 1, next: time.Now().Add(spacingBacklog)} },
+		func(l *spacedLimit) bool { return reserve(&spacer{limits: map[uint64]spacedLimit{0: *l}}, 0) },
+		changes[*spacedLimit]{"a longer backlog": func(l *spacedLimit) { l.next = l.next.Add(1) }})
+	checkDecision(t, "unused limits are deleted", func(*stage) *spacer {
+		s := newSpacer()
+		for id := range uint64(minSpacerSweep) {
+			reserve(s, id+2)
+		}
+		return s
+	}, func(s *spacer) bool {
+		time.Sleep(time.Second)
+		return reserve(s, 0) && len(s.limits) == 1
+	}, changes[*spacer]{
+		"one fewer":                func(s *spacer) { delete(s.limits, 2) },
+		"all were recently in use": func(s *spacer) { reserve(s, 1) },
 	})
 }

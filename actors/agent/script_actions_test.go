@@ -88,7 +88,7 @@ var exitOptions = map[string]func(*gone){
 }
 
 // lateMessages can arrive after their cause has passed.
-var lateMessages = map[string]any{"cpu": &cpuGiven{}, "exchange": &checkExchange{}, "spacing": &spacingOver{}, "tick": &wideTick{}}
+var lateMessages = map[string]any{"cpu": &cpuGiven{}, "exchange": &checkExchange{}, "spacing": &spacingOver{}, "tick": &wideTick{}, "timeout": &waitTimedOut{}}
 
 func withOptions[T any](value *T, table map[string]func(*T), options []string) *T {
 	for _, option := range options {
@@ -217,6 +217,8 @@ func (s *slotScript) show(what string) any {
 		return cmp.Or(s.crew.cpus.slotStates()["self"].State, "unused")
 	case "call": // for which the slot has requested a CPU
 		return callName(s.seat.claim.call[:])
+	case "queue":
+		return s.executor.queue.len()
 	case "reads":
 		return s.seat.reads.waiting.Load()
 	case "asking":

@@ -241,8 +241,8 @@ func (s *stage) Bring(ctx context.Context, _ messages.GroupID, _ bool, _ []messa
 }
 
 // Start starts a worker that has no owner yet.
-func (s *stage) Start(context.Context, messages.Environment, func(...Event)) (Worker, error) {
-	s.note("prestart")
+func (s *stage) Start(_ context.Context, env messages.Environment, _ func(...Event)) (Worker, error) {
+	s.note("prestart", details("manifest", !env.SkipManifest))
 	return stageWorker{stage: s}, nil
 }
 

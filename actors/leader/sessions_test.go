@@ -24,6 +24,7 @@ func TestStalledLeaderWaitsOnceMoreForKeepAlives(t *testing.T) {
 		{"stalled", nil, []check{{late, false}, {late + SessionTimeout - 1, false}, {late + SessionTimeout, true}}},
 		{"stalled twice", nil, []check{{late, false}, {2 * late, true}}},
 		{"reported dead", &nodeGone{"a", 1, true}, []check{{SessionTimeout - 1, true}}},
+		{"reported dead too soon", &nodeGone{"a", 1, true}, []check{{downTimeout - 1, false}, {downTimeout, true}}},
 		{"restarted", &nodeGone{"a", 1, false}, []check{{late, true}}},
 	} {
 		s := newSessions()
