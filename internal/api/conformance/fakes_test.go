@@ -9,6 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
@@ -26,7 +27,7 @@ func addFakes(c *api.Config) {
 // fakeReader takes the outcome of a read from the actor's ID.
 type fakeReader struct{}
 
-func (fakeReader) Trace(*messages.Call) {}
+func (fakeReader) Trace(c *messages.Call) { c.Node = "traced " + c.State.String() }
 
 func (fakeReader) Read(ctx context.Context, c *messages.Call) (messages.ReadFallback, error) {
 	switch c.MailboxKey {
@@ -77,3 +78,8 @@ func (fakeInvites) Admit(_ time.Time, ends int64, proof []byte) ([]byte, error) 
 }
 
 func (fakeInvites) Proves(_ time.Time, user string, proof []byte) bool { return user == string(proof) }
+
+// silentNodes has the node beta, which confirms no change.
+type silentNodes struct{ guard.Nodes }
+
+func (silentNodes) Confirm(context.Context) []string { return []string{"beta"} }

@@ -95,6 +95,9 @@ func (n *network) controlNode(verb, rest string) {
 		n.restart()
 	case "respond", "always-respond": // scripts the cluster's next response, or all that follow
 		n.respond(rest, verb != "respond")
+	case "silent-node": // adds a node that confirms no change
+		n.config.Access.Nodes = silentNodes{}
+		n.restart()
 	case "user": // sends later requests as another user
 		n.user = rest
 	case "join": // adds a node

@@ -142,9 +142,17 @@ func TestCallsAreErasedBeforeThoseThatLeadToThem(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}
+	selected := planOf(ids{a}, ids{b})
+	selected.Calls[a].Redriven = b.Bytes()
+	if got := slices.Concat(selected.childrenFirst()...); !slices.Equal(got, ids{b, a}) {
+		t.Errorf("got %v, want the redrive %v first", got, b)
+	}
 }
 
-func TestAReceiptOmitsDeletedSinks(t *testing.T) {
+func TestReportsAreSortedAndOmitDeletedSinks(t *testing.T) {
+	if err := refusal([]string{"b", "c", "a"}); !strings.Contains(err.Error(), "a, b, c") {
+		t.Errorf("got %v", err)
+	}
 	selected := planOf()
 	selected.Calls[messages.CallID{1}] = &messages.Erasable{Sinks: []string{"deleted"}}
 	if got := selected.sinks(kv.NewMap()); len(got) > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -108,19 +109,23 @@ func TestIndexTableReadsOnlyWhatItsConditionsSelect(t *testing.T) {
 		}
 	}
 
-	s := new(indexedShop)
-	if _, err := s.reading().openActorIndex(t.Context(), new(Query)); err != nil || len(s.lookups) > 0 {
-		t.Errorf("a query without an order has read %q in advance: %v", s.lookups, err)
+	for _, q := range []*Query{{}, {Conditions: all{cart}, Order: Ascending}} { // neither needs sorting
+		s := new(indexedShop)
+		if _, err := s.reading().openActorIndex(t.Context(), q); err != nil || len(s.lookups) > 0 {
+			t.Errorf("%v has read %q in advance: %v", q, s.lookups, err)
+		}
 	}
 }
 
 func TestIndexEntriesAndMetricsCountTowardTheReadLimit(t *testing.T) {
 	for _, order := range []Order{AnyOrder, Ascending} {
-		for _, table := range []func(*reading) *Table{(*reading).actorIndex, (*reading).metric} {
+		for name, hint := range map[string]string{"actor_index": "narrow the range of value", "metric": "socket = 'NAME'"} {
 			r := new(indexedShop).reading()
 			r.read = MostRead - 1
-			if err := drain(table(r).Open(t.Context(), &Query{Order: order})); !errors.Is(err, messages.Exhausted) {
-				t.Errorf("%s in order %d: got %v", table(r).Name, order, err)
+			all := r.tables()
+			table := all[slices.IndexFunc(all, func(t *Table) bool { return t.Name == name })]
+			if err := drain(table.Open(t.Context(), &Query{Order: order})); !errors.Is(err, messages.Exhausted) || !strings.Contains(messages.InfoOf(err).Hint, hint) {
+				t.Errorf("%s in order %d: got %v, want the hint %q", name, order, err, hint)
 			}
 		}
 	}

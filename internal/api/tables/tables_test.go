@@ -103,10 +103,18 @@ func TestColumnTagFindsCallsAndLeavesAliasesAlone(t *testing.T) {
 		"select count(*) from call where tag = 'shop=a' and state = 'finished'":       {`[2]`},
 		"select state, count(*) from call where tag = 'order=7' group by state":       {`["finished",1]`},
 		"select tags ->> 'shop' as tag, count(*) from call group by tag order by tag": {`[null,5]`, `["a",2]`},
+		"select tags ->> 'shop' as TAG, count(*) from call group by TAG order by 1":   {`[null,5]`, `["a",2]`},
 		"select tags ->> 'order' as tag from call where tag = '8'":                    {`["8"]`},
 	} {
 		if got, err := s.rows(statement); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s\n%v, %v; want %v", statement, got, err, want)
+		}
+	}
+	all, err := s.Select(s.Within(), connect.NewRequest(&messages.SelectRequest{Statement: "select * from call where tag = 'order=7'"}))
+	must(t, err)
+	for column, want := range map[string]bool{"id": true, "tags": true, "tag": false, "cause": false, "limit_key": false} {
+		if slices.Contains(all.Msg.Columns, column) != want {
+			t.Errorf("select * returns %q; want %s in it: %t", all.Msg.Columns, column, want)
 		}
 	}
 }

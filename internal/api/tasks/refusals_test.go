@@ -51,4 +51,7 @@ func TestOnlyAPlainCancelledCallIsSentAgainAsItIs(t *testing.T) {
 			t.Errorf("%v: got %t", c, i != 0)
 		}
 	}
+	if isCancelledCall(&messages.Call{State: messages.CallState_FAILED}) {
+		t.Error("a failed call counts as cancelled")
+	}
 }
