@@ -14,6 +14,7 @@ import (
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	keystate "github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/storedmap"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
@@ -80,6 +81,11 @@ func TestImportWritesOnlyThePartsThatItHas(t *testing.T) {
 		part.More = true
 		part.Generation = wantImport(w, 0, part, staged).Generation
 	}
+	equal(t, "staged generations", fmt.Sprint(storedmap.StagedGenerations(w.State)), fmt.Sprint([]uint64{part.Generation}))
+	maps, _ := storedmap.LoadStaged(w.State, part.Generation)
+	_, size, _ := maps.Entries(w.State, nil, 0)
+	_, larger, _ := maps.Entries(w.State, nil, size)
+	equal(t, "a page ends only when it exceeds its budget", size > 0 && larger == 2*size, true)
 	wantImport(w, 0, &messages.ActorData{ActorId: "ada", State: []byte("{}"), Generation: part.Generation}, created)
 	start := startOnAda(w, "add")
 	equal(t, "maps of a method", len(start.Maps), messages.MaxMaps)
@@ -156,6 +162,16 @@ func TestErasedCallRemovesOnlyItsOwnTracesFromItsKey(t *testing.T) {
 		w.Gone(c.erased)
 		equal(t, name, len(send("third")) > 0, c.thirdStarts)
 	}
+
+	w := outageWorld(t)
+	w.Ok(Starts(w.Entry(Sends("A", "secret", "neighbour")...)[0])[0])
+	w.Do(&messages.EraseCalls{Ids: [][]byte{ID("secret").Bytes()}})
+	for key, value := range w.State.Scan(nil, nil) {
+		equal(t, fmt.Sprintf("%q has the erased call's content", key), strings.Contains(string(value), "secret"), false)
+	}
+	other := EnqueueOf("A", "neighbour")
+	other.Content = []byte("other")
+	w.Refuse(messages.Conflict, "other content", other)
 }
 
 func TestErasureRemovesTheFeedsOfOnlyItsActor(t *testing.T) {

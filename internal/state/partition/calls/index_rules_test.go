@@ -145,6 +145,10 @@ func TestIndexUsesOnlyValidResultsOfItsOpenLoad(t *testing.T) {
 			configureIndexes(w.World, centsIndex(w.World, "8", "dollars"))
 			raise(w.World, nextLoad(w.World), "Down")
 		}, "unavailable", reloads},
+		"type changed": {func(w loadWorld, _ *messages.Start) {
+			w.index.ValueType = messages.IndexDecimal
+			configureIndexes(w.World, w.index)
+		}, reloads, reloads},
 		"invalid value": {func(w loadWorld, s *messages.Start) { w.index.Loader.Initial = "{"; finish(w, s) }, "unavailable", "unavailable [empty]"},
 		"state changed": {func(w loadWorld, s *messages.Start) {
 			w.Do(stateChange("converted", `{"dollars":3}`))
@@ -189,5 +193,22 @@ func TestLoadsHaveALimitedSize(t *testing.T) {
 		}
 		w.Entry(edits...)
 		equal(t, "actors of the first load", len(w.actorsOf(nextLoad(w.World))), want)
+	}
+}
+
+func TestDeclarationThatChangesDuringAScanReachesEveryActor(t *testing.T) {
+	constructed := &messages.IndexLoader{Commit: "c1", Method: "Cart.add", Constructed: true}
+	for _, next := range []*messages.DeclaredIndex{{Attribute: "a", Loader: constructed}, {Attribute: "a", ValueType: messages.IndexDecimal}} {
+		w := valueWorld(t)
+		for i := range 8 {
+			w.Do(stateChange(fmt.Sprint(i), fmt.Sprintf(`{"a":"%d","pad":"%s"}`, i, padding)))
+		}
+		configureIndexes(w, &messages.DeclaredIndex{Attribute: "a"})
+		all := &messages.ActorFilter{Attribute: "a"}
+		wantUnavailable(w, all, "being built")
+		configureIndexes(w, next)
+		w.Ticks()
+		found, err := lookUp(w, &messages.ActorsQuery{Where: all})
+		equal(t, "actors", fmt.Sprint(found, err), "[0 1 2 3 4 5 6 7] <nil>")
 	}
 }

@@ -81,19 +81,22 @@ func newCandidate() candidate {
 	c := candidate{ctx: apply.New(kv.NewMap(), 1, 1000, new(apply.Recent), nil), rec: &call.Record{Call: &messages.Call{Kind: method}},
 		k: &socket.Socket{Config: &messages.ConfigureSocket{Processor: "P", Kind: method, RunAhead: true, MaxLength: 1}}}
 	c.ctx.Partition.Level, c.k.Counts.Queued, c.p = messages.FeatureLevel, 1, c.ctx.Processor("P")
-	c.p.Config = &messages.ConfigureProcessor{Commit: "c1", Code: &messages.Code{Commit: "c1"}, Canary: &messages.CanaryRoute{Code: &messages.Code{Commit: "c2"}}}
+	c.p.Config = &messages.ConfigureProcessor{Commit: "c1", Code: &messages.Code{Commit: "c1"}, Status: processor.Running, Versions: []string{"v1"}}
+	c.p.Credits.Set(c.p.Credits.Open(), 0, true, false)
 	return c
 }
 
 func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
+	canary := &messages.CanaryRoute{Code: &messages.Code{Commit: "c2"}}
 	decisions := map[string]func(candidate) bool{
+		"direct":   func(c candidate) bool { return takesAtOnce(c.ctx, c.k, c.p) },
 		"chain":    func(c candidate) bool { return canChain(c.ctx, c.p, c.k, c.rec) },
 		"ordinary": func(c candidate) bool { return MayStartLimited(c.k, &limit.Queue{}) },
 		"holder": func(c candidate) bool {
 			return MayStartLimited(c.k, &limit.Queue{Route: limit.Route{Class: limit.Holder}})
 		},
 		"woken": func(c candidate) bool { return c.k.MayLease(true) },
-		"full":  func(c candidate) bool { return CheckRoom(c.ctx, c.k) != nil },
+		"full":  func(c candidate) bool { c.p.Credits.Close(0); return CheckRoom(c.ctx, c.k) != nil },
 		"load": func(c candidate) bool {
 			if c.p.SaveState(c.ctx.Tx); c.p.ID == "P" {
 				c.p.SaveConfig(c.ctx.Tx)
@@ -108,10 +111,11 @@ func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
 		"nothing":                    {func(candidate) {}, ""},
 		"pinned to the current code": {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c1"} }, ""},
 		"pinned to other code":       {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c2"} }, "chain"},
-		"rerun on other code":        {func(c candidate) { c.rec.SameCommit = "c2" }, "chain"},
+		"rerun on other code":        {func(c candidate) { c.rec.SameCommit, c.p.Config.Canary = "c2", canary }, "chain direct"},
+		"call waits for a version":   {func(c candidate) { c.p.VersionQueue("v1", 1, false) }, "direct"},
 		"another call holds":         {func(c candidate) { c.k.Holder.Seq = 7 }, "ordinary"},
-		"socket is draining":         {func(c candidate) { c.k.Stage = socket.Draining }, "full"},
-		"socket is forced to end":    {func(c candidate) { c.k.Stage = socket.Forced }, "ordinary holder woken full"},
+		"socket is draining":         {func(c candidate) { c.k.Stage = socket.Draining }, "direct full"},
+		"socket is forced to end":    {func(c candidate) { c.k.Stage = socket.Forced }, "direct ordinary holder woken full"},
 		"processor is leaving":       {func(c candidate) { c.p.Leaving = true }, "load"},
 		"processor is unknown":       {func(c candidate) { c.p.ID = "Q" }, "load"},
 	} {
@@ -155,8 +159,7 @@ func TestInconsistentStateStopsTheReplica(t *testing.T) {
 			PeekParent(c.ctx, &call.Record{Call: &messages.Call{Parent: id.Bytes(), Step: new(messages.Step)}})
 		}, "call 1 has no record"},
 		"credit without a slot": {func(c candidate) {
-			c.p.Config.Versions = []string{"v1"}
-			c.p.SetVersionSlot(c.p.Credits.Open(), "v1", 0, true)
+			c.p.SetVersionSlot(0, "v1", 0, true)
 			versionSlot(c)
 		}, "no free slot"},
 		"slot without a credit": {func(c candidate) {
@@ -182,15 +185,53 @@ func TestInconsistentStateStopsTheReplica(t *testing.T) {
 	}
 }
 
-func TestStepStaysInTheWideSlotOfItsParent(t *testing.T) {
-	for kind, want := range map[messages.SlotKind]uint32{messages.SlotKind_SLOT_ORDINARY: 1, messages.SlotKind_SLOT_WIDE: 2} {
-		c := newCandidate()
-		idle, own := c.p.Credits.Open(), c.p.Credits.Open()
-		c.p.Credits.Set(idle, 0, true, false)
-		c.p.Credits.Set(own, 1, true, false)
-		c.p.Credits.SetKind(own, kind, 1)
-		if c.rec.Affinity = 2; stepSlot(c.ctx.Tx, c.p, c.rec, false) != want {
-			t.Errorf("with a busy parent's slot of the kind %s, the step does not prefer slot %d", kind, want)
+// Slot 1 is idle, and slot 2 has the parent's coroutine and one call.
+func TestStepLeavesTheBusySlotOfItsParentUnlessThatIsWide(t *testing.T) {
+	for _, c := range []struct {
+		kind messages.SlotKind
+		open bool
+		want uint32
+	}{{messages.SlotKind_SLOT_ORDINARY, true, 1}, {messages.SlotKind_SLOT_WIDE, true, 2}, {messages.SlotKind_SLOT_WIDE, false, 1}} {
+		x := newCandidate()
+		own := x.p.Credits.Open()
+		x.p.Credits.Set(own, 1, c.open, false)
+		x.p.Credits.SetKind(own, c.kind, 1)
+		if x.rec.Affinity = 2; stepSlot(x.ctx.Tx, x.p, x.rec, false) != c.want {
+			t.Errorf("wrong slot for %+v", c)
+		}
+	}
+}
+
+// The current version has only a free slot for ticks, and a call already waits for the concurrency.
+func TestRouterOffersEachCallOnlyItsOwnSlots(t *testing.T) {
+	const tick = messages.CeleryBeatFunction
+	for _, c := range []struct {
+		function, version, ofQueue string // the versions of the call and of its queue's route
+		missing, want              bool
+	}{
+		{function: tick, want: true},
+		{function: tick, missing: true},
+		{function: tick, ofQueue: "c1", want: true},
+		{function: "task", ofQueue: "c1"},
+		{function: tick, version: "v0", ofQueue: "c1"},
+		{function: "task", version: "v1", ofQueue: "c1", want: true},
+		{function: "task", version: "v1", ofQueue: "v1"},
+	} {
+		x := newCandidate()
+		x.p.Credits.SetBeat(0, true)
+		x.p.SetVersionSlot(x.p.Credits.Open(), "v1", 0, true)
+		x.p.Turns.Join(1)
+		x.p.Turns.MarkBeat(1)
+		if x.k.Config.Kind, x.k.Config.Function, x.rec.Step = 0, c.function, (&messages.Step{Commit: "c1"}); c.missing {
+			x.p.Config.Missing = []string{c.function}
+		}
+		r := router{x.ctx, x.p, true}
+		got := r.hasSlot(x.k, x.rec)
+		if c.ofQueue != "" {
+			got = r.hasSlotOnRoute(&messages.QueueRoute{Version: c.ofQueue, Versions: []string{"c1", "v1"}, Groups: []uint32{0}}, c.version, x.k)
+		}
+		if got != c.want || VersionOf(x.ctx.Tx, x.p, x.k, x.rec) != "" {
+			t.Errorf("%+v: got %t, or a call of the current commit needs another version", c, got)
 		}
 	}
 }

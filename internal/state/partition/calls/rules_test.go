@@ -19,6 +19,7 @@ func TestDeadlineRecordsHowFarACallCame(t *testing.T) {
 		{"batch has ended", "deadline:10 batch ok wait:10", "state=FINISHED"},
 		{"batch of methods", "method deadline:10 batch wait:10", "error=deadline"},
 		{"socket became a method", "pause deadline:10 batch method limit resume wait:10", "error=deadline; limit=db"},
+		{"delayed batch", "deadline:10 batch:5 wait:9", "state=RUNNING; deadline=6"},
 	})
 }
 
@@ -65,6 +66,7 @@ func TestStallsAndSnoozesAreInTheHistory(t *testing.T) {
 		{"longest snooze", fmt.Sprint("send snooze:", messages.MaxCallDelay.Milliseconds()), "state=QUEUED"},
 		{"pause without a limit", "send snooze-and-pause:key", "note~for 1s;"},
 		{"timeout is no snooze", "send snooze-and-time-out", "state=FAILED"},
+		{"resolved reminder repeats", "method stalls remind wait:1 raise resolve", "state=FAILED; reminders=1"},
 	})
 }
 

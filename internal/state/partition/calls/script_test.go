@@ -229,7 +229,9 @@ func (s *script) act(action, argument string) {
 		s.apply(e)
 	case "batch":
 		s.id = ID("ada")
-		s.apply(BatchOf("A", "ada", 1))
+		b := BatchOf("A", "ada", 1)
+		b.Delay = 1000 * n
+		s.apply(b)
 	case "write", "remind": // another method writes the state; the script continues with its reminder, if any
 		s.Method("write", plainMethod)
 		changes := &messages.Changes{State: []byte("{}"), LoadTime: n}
@@ -300,6 +302,6 @@ func (s *script) facts() map[string]any {
 		"tries": c.Tries, "crashes": c.Crashes, "lost": c.Lost, "commit": c.Commit, "node": c.Node, "tried nodes": c.UnpreparedOn,
 		"retrying": k.Retrying, "failed attempts": k.FailedAttempts, "canary": canary, "notices": len(s.notices), "notice": s.notices,
 		"again": s.start.GetAgain(), "runs ahead": s.start.GetRunAhead(), "spacings": spacings, "spacing IDs": len(ids),
-		"actor": s.start.GetActorId(), "misfit tag": c.MisfitTag,
+		"actor": s.start.GetActorId(), "misfit tag": c.MisfitTag, "reminders": s.Kept("A/r/"),
 	}
 }

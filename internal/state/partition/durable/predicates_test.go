@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -83,8 +84,11 @@ func TestRollbackUsesTimesWhereTurnsLackTheirBranches(t *testing.T) {
 	if stepMayCross(c.ctx.Tx, "P", &journal.Head{Pin: "2~b"}, "1~c1") {
 		t.Error("a round without turns has taken a branch")
 	}
-	if c.h.RerunOf, c.h.Rewind.Count = messages.NewCallID("old", 1, 0), 1; isNewRerun(c.h) {
-		t.Error("a rerun that was rewound counts as new")
+	old := messages.NewCallID("old", 1, 0)
+	for _, h := range []*journal.Head{{RerunOf: old}, {Round: c.h.Round}, {RerunOf: old, Round: c.h.Round, Rewind: journal.Rewind{Count: 1}}} {
+		if isNewRerun(h) {
+			t.Errorf("%+v counts as a rerun that has only copied turns", h)
+		}
 	}
 }
 
@@ -221,11 +225,20 @@ func TestCodeOfAChildInAnotherPartitionIsKnownOnlyFromItsOwnOutcome(t *testing.T
 	}
 }
 
-func TestLateTimerOfARewindCancelsNothing(t *testing.T) {
+func TestRewindCancelsChildrenOnlyWhileItWaitsAndWithinItsBudget(t *testing.T) {
 	c := newClaim()
 	c.h.AddChild(c.ctx.Tx, journal.Child{Request: 1, ID: messages.NewCallID("child", 1, 0)})
 	c.h.Save(c.ctx.Tx)
 	if n := cancelCut(c.ctx, c.h.Seq, 0) + cancelCut(c.ctx, c.h.Seq+1, 0); n != 0 {
 		t.Errorf("after the rewind or its call has ended, the timer cancels %d children", n)
+	}
+	c.h.AddChild(c.ctx.Tx, journal.Child{Request: 2, ID: messages.NewCallID("second", 1, 0)})
+	c.h.Upgrading, c.h.Rewind = true, journal.Rewind{From: "B", Stopping: 2}
+	c.h.Save(c.ctx.Tx)
+	for budget := 2; budget > 0; budget-- {
+		c.ctx.Stopped = apply.MaxWork - budget
+		if n := cancelCut(c.ctx, c.h.Seq, 0); n != budget || c.ctx.Stopped != apply.MaxWork || len(timer.All(c.ctx.Tx)) != 2-budget {
+			t.Errorf("with a budget of %d, it cancels %d children, counts %d and sets the timers %v", budget, n, c.ctx.Stopped, timer.All(c.ctx.Tx))
+		}
 	}
 }

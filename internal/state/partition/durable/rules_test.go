@@ -112,6 +112,7 @@ func TestAnswersAreComparedOnlyWhereAReplayCanChangeThem(t *testing.T) {
 		{"longer hash", "[go:" + strings.Repeat("h", 33) + "] answer", "inputs=[go]"},
 		{"first input", "[go] answer [accepted:1,discarded:1]", "accepted=1; discarded=1"},
 		{"answer after a redrive", "fail redrive answer", "reply~was rerun as call"},
+		{"answer after the end", "ok answer", "reply=refused: answer call " + ID("f").String() + ": the call has already ended"},
 		{"unread answer counts once", "[go,more] answer fail rerun", "reply=kept [go], dropped []"},
 	})
 }
@@ -124,7 +125,7 @@ func TestPatchesAreComparedWhenACallMoves(t *testing.T) {
 		{"old branch", "[old]", "branches=[cents] []; recorded commit="},
 		{"level 13", "level:13 [patch]", "branches=[] []; recorded commit="},
 		{"rollback", crossed, "stalled~older commit c1; stalled~workflow upgrade; upgrade error~workflow resume; history~stalled the call took"},
-		{"rollback without a node", "deploy:v1 deploy:v2 [patch,go] deploy:v1 answer []", "stalled~no node runs version v2; upgrade error~release the stalled call"},
+		{"rollback without a node", "deploy:v1 deploy:v2 [patch,go] deploy:v1 answer []", "stalled~no node runs version v2; upgrade error~release the stalled call; stall events=1"},
 		{"released", crossed + "upgrade []", "pin=c1; last event~upgrade released"},
 		{"a rewind releases nothing", crossed + "rewind:B []", "pin=bad"},
 		{"resumed calls stall again", crossed + "resume [] upgrade []", "pin=bad; stalled~patch cents"},
@@ -139,7 +140,7 @@ func TestPatchesAreComparedWhenACallMoves(t *testing.T) {
 		{"older code drops nothing", "[old] deploy:c1 upgrade []", notDropped},
 		{"not reached by a rerun", "[more] fail:old deploy:fix rerun:2 []", "last event=prerun"},
 		{"rerun keeps an old branch", "[more] fail:old deploy:c1 rerun:2 [old]", "stalled="},
-		{"rerun changes its branch", "[more] fail deploy:c1 rerun:2 [old] deploy:fix", "stalled~patch cents"},
+		{"rerun changes its branch", "[more] fail deploy:c1 rerun:2 [old] deploy:fix", "stalled~patch cents; stall events=1"},
 		{"rerun at level 13", "level:13 [more] fail rerun:2", "recorded commit="},
 	})
 }
@@ -175,6 +176,7 @@ func TestStalledChildrenResumeOnlyOnOtherCode(t *testing.T) {
 	runScripts(t, []scriptCase{
 		{"step inherits the policy", "send:stalls [step] fail:1", "children=[waits]; last event=prerun"},
 		{"child does not", "send:stalls [A] fail:1", "inputs=[1]"},
+		{"step has its own policy", "send:stalls [failing-step] fail:1", "inputs=[1]"},
 		{"parent ends", "stalls:A [A,far,go] fail:1 deploy:fix answer ok", "children=[fix waits]"},
 		{"retry after the parent's end", "stalls:A ok:A child:1 fail retry deploy:fix release", "commit=fix"},
 		{"parent was dropped", "stalls:A ok:A child:1 fail forget deploy:fix", "commit=fix"},

@@ -147,6 +147,9 @@ func (s *script) changes(items string) *messages.Changes {
 			r.Rejected = &messages.Failure{Type: messages.FailureDenied}
 		case "step":
 			r = limitedStep(number, "step", argument)
+		case "failing-step":
+			r = step(number, "step")
+			r.Policy = &messages.StepPolicy{AfterRetries: messages.AfterRetriesFail}
 		case "cancel": // this and ask are named like a call of B, which must make no difference
 			r = cancelOf(number, uint32(n))
 			r.Name = "mod.B"
@@ -340,7 +343,8 @@ func (s *script) facts() map[string]any {
 		}
 	}
 	return map[string]any{
-		"reply": s.reply, "offer": s.offer, "claims stopped": c.ClaimRefused, "state": c.State, "error": c.Error.GetType(), "stalled": c.Stalled, "crashes": c.Crashes, "log": string(c.Log),
+		"reply": s.reply, "offer": s.offer, "claims stopped": c.ClaimRefused, "stall events": strings.Count(fmt.Sprint(Events(c)), "stalled"),
+		"state": c.State, "error": c.Error.GetType(), "stalled": c.Stalled, "crashes": c.Crashes, "log": string(c.Log),
 		"history": strings.Join(history, ", "), "last event": history[len(history)-1], "own run": messages.CallIDFrom(c.Tracking) == s.id,
 		"pin": h.Pin, "upgrading": h.Upgrading, "upgrade error": h.UpgradeError, "rewinds": h.Rewind.Count, "cancelled children": h.Rewind.Open,
 		"waits": len(c.Awaits), "timer": h.Deadline != 0, "escaped": h.Escaped, "children": children, "warnings": s.patchWarnings(),

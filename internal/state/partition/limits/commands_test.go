@@ -98,12 +98,16 @@ func TestPauseOfASnoozeOutlastsAnErasureButNotItsLimit(t *testing.T) {
 func TestDroppedLimitIsDeletedOnlyWithTheLastSocketOfItsProcessor(t *testing.T) {
 	w := newWorld(t, &declared{})
 	w.Socket("early", func(c *messages.ConfigureSocket) { c.Processor = "Q" })
-	w.Do(&messages.ConfigureLimits{Processor: "Q", Limits: []*declared{{Name: "db"}}})
-	w.Do(&messages.ConfigureLimits{Processor: "Q"})
-	if w.Ticks(); len(limit.All(w.State, "Q")) != 1 {
-		t.Error("the limit was deleted before its processor was configured")
+	w.Do(&messages.ConfigureProcessor{Processor: "R"})
+	// Q has only a socket, R only a configuration, and S only its limit.
+	for _, m := range []*messages.ConfigureLimits{{Processor: "Q"}, {Processor: "R"}, {Processor: "S", Limits: []*declared{{Name: "db", KeyConcurrency: 1}}}} {
+		w.Do(&messages.ConfigureLimits{Processor: m.Processor, Limits: []*declared{{Name: "db"}}})
+		w.Do(m)
+		if w.Ticks(); len(limit.All(w.State, m.Processor)) != 1 {
+			t.Errorf("the limit of %s was deleted", m.Processor)
+		}
+		w.Do(&messages.ConfigureProcessor{Processor: m.Processor})
 	}
-	w.Do(&messages.ConfigureProcessor{Processor: "Q"})
 
 	ended := w.send("A", "a1")[0]
 	w.Ok(ended)

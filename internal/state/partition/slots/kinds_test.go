@@ -43,7 +43,9 @@ func TestExpiryEndsOnlyTheNamedAttemptsThatRun(t *testing.T) {
 		for _, name := range c.named {
 			expire.Slots = append(expire.Slots, attempts[name])
 		}
-		w.Do(expire)
+		if w.Do(expire); (slots.Session(w.State, "n1/1").Expiries == 0) != (c.remain == "ab") {
+			t.Errorf("%+v: an expiry must count exactly if it changes the slot", c)
+		}
 		if got := strings.Join(NameOf(slots.Leases(w.State, "")), ""); got != c.remain || w.Kept("s/") != min(len(got), 1) {
 			t.Errorf("%+v: the calls %q and %d slots remain", c, got, w.Kept("s/"))
 		}

@@ -31,22 +31,26 @@ func TestStepSeesAllTagsOfItsParentOnlyIfItHasNoneStored(t *testing.T) {
 	w := newWorld(t)
 	for _, c := range []struct {
 		socket string
+		own    []string
 		run    *messages.RunTags
 		want   int
-	}{{"F", nil, 1}, {"F", runTags("a=2"), 0}, {"unknown", nil, 0}} {
+	}{{"F", nil, nil, 2}, {"F", []string{"b=1"}, nil, 1}, {"F", nil, runTags("a=2"), 0}, {"unknown", nil, nil, 0}} {
 		start := &messages.Start{Turn: &messages.TurnStart{Step: new(messages.StepStart)}}
-		step := &messages.Call{RunTags: c.run, Step: &messages.Step{Closure: new(messages.Closure)}}
-		if tags.AddToStep(w.State, start, step, &messages.Call{Socket: c.socket, Tags: []string{"a=1"}}); len(start.Turn.Step.Tags) != c.want {
+		step := &messages.Call{RunTags: c.run, Step: &messages.Step{Closure: &messages.Closure{Tags: c.own}}}
+		if tags.AddToStep(w.State, start, step, &messages.Call{Socket: c.socket, Tags: []string{"a=1", "b=1"}}); len(start.Turn.Step.Tags) != c.want {
 			t.Errorf("%+v: the step sees %v", c, start.Turn.Step)
 		}
 	}
 }
 
-func TestProtectedRunTagStillMatchesAsAnOrdinaryOne(t *testing.T) {
+func TestOnlyInheritedRunTagsAreProtected(t *testing.T) {
 	tag := []string{"a=1"}
 	for ordinary := range 2 {
 		if got := tags.Match(&messages.Call{Tags: tag[:ordinary], RunTags: tags.New(tag, tag)}, tag, true); got != (ordinary == 1) {
 			t.Errorf("with %d ordinary tags, the call matches: %t", ordinary, got)
 		}
+	}
+	if agreed := tags.Agreed([]*messages.Arrival{{RunTags: runTags("a=1")}, {RunTags: runTags("a=1")}}); agreed.Protects("a=1") {
+		t.Error("a gate protects a tag that none of its inputs protects")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 )
@@ -28,5 +29,9 @@ func TestMergingNeverMakesDataDueEarlier(t *testing.T) {
 	tx := kv.NewOverlay(kv.NewMap())
 	if merged.Save(tx); !slices.Equal(Load(tx), merged) {
 		t.Errorf("stored %v, loaded %v", merged, Load(tx))
+	}
+	jump := List{{End: 100, Length: 30}}
+	if within := 30 + 10*time.Second.Microseconds(); jump.JumpedAt(within) != 70 || jump.JumpedAt(within+1) != 0 {
+		t.Error("a gap must explain a lead of up to 10 seconds more than its length")
 	}
 }

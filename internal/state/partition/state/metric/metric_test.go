@@ -1,6 +1,7 @@
 package metric
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
 )
 
 func TestBucketsAreContiguous(t *testing.T) {
@@ -96,11 +98,32 @@ func TestPressureCostsResolutionButNoCalls(t *testing.T) {
 	}
 }
 
-func TestNumbersOfStepsSkipThoseInUseWhenTheyWrap(t *testing.T) {
+func TestNewSeriesOfStepsReplaceOnlyIdleNames(t *testing.T) {
 	store := kv.NewMap()
 	first := newStepSeries(store)
 	store.Set([]byte(stepCounter), []byte{0xff, 0xff, 0xff, 0xff})
 	if next := newStepSeries(store); !IsStep(first) || next != first+1 {
 		t.Errorf("the numbers are %d and %d", first, next)
+	}
+
+	open := func(name string, now int64) string {
+		s, _ := OpenStep(store, 1, name, now)
+		s.Open = Row{Start: now, Length: Minute}
+		s.Save(store)
+		return s.Name
+	}
+	for i := range messages.MaxMeasuredSteps {
+		open(fmt.Sprint(i), 0)
+	}
+	idle := Minute + stepIdle
+	// The shared series has the empty name. It is never replaced.
+	if got := []string{open("a", idle-Minute), open("b", idle)}; !slices.Equal(got, []string{"", "b"}) {
+		t.Errorf("the series are %q", got)
+	}
+	for _, s := range Steps(store, 1)[1:] {
+		open(s.Name, 3*Week)
+	}
+	if got := open("d", 3*Week); got != "" {
+		t.Errorf("while all names are in use, a step gets the series %q", got)
 	}
 }

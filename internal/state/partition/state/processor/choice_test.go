@@ -324,6 +324,9 @@ func TestSourcesAreOrderedByTheirFirstArrival(t *testing.T) {
 			p.Replaced(store, messages.FeatureLevel, int64(i+1), c)
 			p.Config = c
 		}
+		if last := int64(len(history)); len(ReplacedSince(store, "P", last)) > 0 || history[last-1].Commit != history[last-2].Commit && len(ReplacedSince(store, "P", last-1)) == 0 {
+			t.Errorf("%q: wrong code was replaced since the last two deployments", want)
+		}
 		s := LoadSources(store, "P")
 		for _, source := range s.Sources {
 			got += fmt.Sprint(source.Hash, source.Arrived)

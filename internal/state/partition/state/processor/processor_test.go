@@ -36,6 +36,13 @@ func TestCreditsGiveTheLeastLoadedSlotInTurn(t *testing.T) {
 	if !slices.Equal(got, []uint16{0, 1, 2, 0, 1, 2}) || c.Free(false) {
 		t.Errorf("taken %v; a credit is free: %v", got, c.Free(false))
 	}
+	homes := map[uint16]int{}
+	for hash := range uint64(300) {
+		homes[c.ByHash(hash*0x9e3779b97f4a7c15, false)]++
+	}
+	if min(homes[0], homes[1], homes[2]) < 50 {
+		t.Errorf("the hashes are spread as %v", homes)
+	}
 }
 
 // TestOnlySoManySlotsHoldCalls: "." is free, "s" spare and free, "x" closed, a number what a slot
