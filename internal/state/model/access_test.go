@@ -26,4 +26,7 @@ func TestExpiredTokensDoNotCountTowardTheLimit(t *testing.T) {
 	if got := fmt.Sprint(namesOf(all(w.state, messages.Kind_KIND_TOKEN))); got != "[short2 stays]" {
 		t.Errorf("there are %s", got)
 	}
+	w.do(token("exact", 2000)) // it expires at the time of the next command
+	w.do(token("next", 0))
+	w.equal("the tokens", namesOf(all(w.state, messages.Kind_KIND_TOKEN)), "[next stays]")
 }

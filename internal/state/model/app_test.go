@@ -200,7 +200,7 @@ func TestOnlySocketsThatTheCodeHasDroppedNeedPruning(t *testing.T) {
 
 	w = expecting(t)
 	w.play("expect x; git wait_for_code:0")
-	w.reportsApp(w.manifest(1, "a.f"))
-	w.wantApp("c1", "a.f x")
+	w.reportsApp(w.manifest(1, "a.f", "b.g"))
+	w.wantApp("c1", "a.f b.g x")
 	w.equal("the status with an expected socket", w.processor("shop").Status, Running)
 }

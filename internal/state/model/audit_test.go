@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -106,5 +107,13 @@ func TestFullAuditLogDropsItsOldestRecords(t *testing.T) {
 		c.auditAs(nil, &messages.Audited{})
 		after := keysBelow(w.state, []byte(audits))
 		w.equal([]any{"records above the limit:", excess}, after[:len(after)-1], before[dropped:])
+	}
+	for age, want := range map[int64]int{auditMaxAge - 1: 2, auditMaxAge: 1} {
+		state := kv.NewMap()
+		(&change{Tx: state, index: 1, now: 1}).auditAs(nil, &messages.Audited{})
+		(&change{Tx: state, index: 2, now: 1 + age}).auditAs(nil, &messages.Audited{})
+		if got := len(keysBelow(state, []byte(audits))); got != want {
+			t.Errorf("after %d µs, the log has %d records, want %d", age, got, want)
+		}
 	}
 }

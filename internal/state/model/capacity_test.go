@@ -33,7 +33,7 @@ func TestOnlyANewVersionWaitsForAFullList(t *testing.T) {
 	unused := s.index(version("n9"))
 	s.Versions[0], s.Versions[unused] = s.Versions[unused], s.Versions[0]
 	c.saveVersions(s)
-	w.play("node new-a ~ loading") // the unused version is the oldest
+	w.play("node new-a ~ loading; load new-a; node new-a ~ ready") // the unused version is the oldest
 }
 
 func TestOldestDepartureAndAbandonedNameAreForgotten(t *testing.T) {

@@ -36,6 +36,9 @@ func TestACommitKeepsTheLevelAtWhichItWasDeployed(t *testing.T) {
 	want("the previous commit", "p", 0)
 	w.do(processor("new", 1, "f"))
 	want("a new processor", "new", level)
+	for _, text := range []string{"builtin_echo:true", "external:true"} {
+		w.equal(text, atLevel(t, level).do(processorFromText(text)).Object.GetProcessor().CommitLevel, 0)
+	}
 }
 
 func TestAnExternalVersionKeepsTheLevelAtWhichItArrived(t *testing.T) {

@@ -346,4 +346,16 @@ func TestExpectedSocketsLeaveNothingBehindAndTakeNothingAway(t *testing.T) {
 	w.outcome(w.expect("y"), "being deleted")
 	w.play("set app_queue:'-'")
 	w.outcome(w.expect("y"), "a letter or a digit")
+
+	w = withNodeQueues(t)
+	w.play("set wait_for_code:1000; start v1-a,v1-b Q=; stop v1-b")
+	w.do(queueOf("temporary", &messages.Queue{AutoDelete: true}))
+	w.play("set app_queue:'temporary'; expect x")
+	w.abandonAfter(time.Second)
+	w.play("deliver")
+	w.gone(messages.Kind_KIND_QUEUE, "temporary")
+	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Force: true})
+	for _, prefix := range []string{queueRoutings, expectations, departures} {
+		w.equal(prefix, keysBelow(w.state, []byte(prefix)), "[]")
+	}
 }

@@ -11,7 +11,7 @@ import (
 
 func TestExternalNodeNeedsItsProcessorsToken(t *testing.T) {
 	w := withExternal(t)
-	if o := w.processor("shop"); !o.GetProcessor().Auto || !strings.Contains(o.Message, "flow-node worker") {
+	if o := w.processor("shop"); !o.GetProcessor().Auto || o.GetProcessor().Scheduler != "" || !strings.Contains(o.Message, "flow-node worker") {
 		t.Errorf("the new processor is %v", o)
 	}
 	up := externalUp("v1-a")
@@ -124,6 +124,24 @@ func TestAppMovesToExternalNodesAndBack(t *testing.T) {
 	if w.wantApp("c2", "a.f b.g"); w.deployed() != "shop@a=1" || len(w.shopConfiguration().Versions) != 1 {
 		t.Errorf("the slots are %s, and the configuration is %v", w.deployed(), w.shopConfiguration())
 	}
+
+	w = atLevel(t, testLevel)
+	w.do(&messages.Create{Object: fromText(new(messages.Object), "id:'"+id("shop")+"' name:'shop' kind:KIND_PROCESSOR processor{app:'python' "+fromGit+"}")})
+	w.do(processorToken("shop"))
+	w.play("set external:true; start v1-a a.Cart.add b.g; start v2-a")
+	w.wantConcurrency("shop", "auto", 1) // the first version's manifest decides
+	w.play("git")
+	w.equal("the functions that the commit lacks", w.shopConfiguration().Missing, "[]")
+
+	w = withAppAt(t, testLevel)
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.pushApp("c2", false)
+	w.reportsApp(w.manifest(1, "a.f", "b.g"))
+	w.pushApp("c3", true)
+	w.reportsApp(w.manifest(1, "a.f"))
+	w.do(processorToken("shop"))
+	w.play("start v1-a; set external:true; versions = v1:current")
+	w.equal("the records of the commits", []any{keysBelow(w.state, []byte(previousCodes)), DueReviews(w.state)}, "[[] []]")
 }
 
 func TestOldestUnusedVersionIsForgotten(t *testing.T) {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -125,6 +126,21 @@ func TestFeaturesStartExactlyAtTheirLevels(t *testing.T) {
 		}},
 		"stalled methods": {messages.LevelMethods, func(w *world) bool {
 			return stallsRemovedMethods(w.state, &messages.Processor{AfterRetries: messages.AfterRetriesStall})
+		}},
+		"departures": {messages.LevelExpectedSockets, func(w *world) bool {
+			e := joined(w, "")
+			w.play("load v1-a; stop v1-a")
+			return len(departuresOf(w.state, e.Processor)) > 0
+		}},
+		"call limit": {messages.LevelConcurrency, func(w *world) bool {
+			return callLimit(w.state, fromText(new(messages.Object), "processor{auto:true concurrency:9 node_concurrency:5}")) != 0
+		}},
+		"sockets of a class": {messages.LevelConcurrency, func(w *world) bool {
+			shop := deployed(w)
+			w.do(socket("a", "shop", "shop", "a.Cart.add"))
+			w.do(socket("b", "shop", "shop", "a.Cart.add"))
+			w.do(updateFromText("socket", "a.f", "per:'message' max_waiting:5")) // only methods need a level for this
+			return fmt.Sprint(namesOf((&change{Tx: w.state}).socketsNear(shop, "a.Cart"))) == "[a a.Cart.add b]"
 		}},
 		"exports": {messages.LevelImports, func(w *world) bool {
 			w.do(&messages.RecordEdit{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Field: "f", Verb: "export"})

@@ -508,6 +508,13 @@ func TestOnlyCeleryNodesAndMarkersHaveQueues(t *testing.T) {
 	m := fromText(new(messages.Manifest), "sockets{name:'a."+celeryMarker+"' socket{function:'"+celeryMarker+"'}} sockets{name:'b."+celeryMarker+"' socket{function:'f'}}")
 	w.equal("the queues", queuesOfManifest(m, nil), "[a]")
 
+	// The order in which a node lists its own functions does not make its settings differ.
+	c, code, m := &change{Tx: w.state.Clone()}, &messages.Code{App: messages.AppCelery}, celeryNode{}.manifest(w)
+	before := c.storeParts(w.processor("shop"), code, m).Settings
+	slices.Reverse(m.Functions)
+	m.Sockets = slices.Concat(m.Sockets[2:], m.Sockets[:2])
+	w.equal("the digest", c.storeParts(w.processor("shop"), code, m).Settings, before)
+
 	// If the nodes differ, each needs its spare slots, even if it does not stand by.
 	for _, want := range []bool{true, false} {
 		other, shop := w.fork(), w.processor("shop")

@@ -51,4 +51,6 @@ func TestLoginDoesNotReviveExpiredTokens(t *testing.T) {
 	if timely.NotBefore != 0 || late.NotBefore <= timely.Oidc.LastLogin || late.NotBefore >= w.now {
 		t.Errorf("after a login in time: %v; after a late login: %v", timely, late)
 	}
+	w.nextAt(late.Oidc.LastLogin + OIDCTokenLife)
+	w.equal("after a login at the expiry", w.do(login("1", "cn=ops,dc=example")).Object.GetUser().NotBefore, late.Oidc.LastLogin+OIDCTokenLife-1)
 }

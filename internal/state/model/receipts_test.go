@@ -91,6 +91,10 @@ func TestErasuresAreAuditedAndBlankEarlierRecords(t *testing.T) {
 	b := w.do(&messages.BeginErasure{Request: []byte("b")}).Version
 	page := Erasures(w.state, b, 1)
 	w.equal("the next ID, and the page before it", []any{b, len(page), page[0].Id}, []any{a + 1, 1, a})
+
+	w.state.Set(erasureKey(receipts, a), []byte{0xff})
+	defer func() { w.mentions("a damaged receipt", fmt.Sprint(recover()), "corrupt metadata") }()
+	Erasures(w.state, b, 1)
 }
 
 func TestAMovedBackupIsAbandonedUnlessItsOldDataHasExpired(t *testing.T) {

@@ -55,9 +55,11 @@ func TestAutomaticRepairsRunOneAtATimeAndOnceADay(t *testing.T) {
 
 func TestNoAutomaticRepairBeginsDuringAReplacement(t *testing.T) {
 	w := repairWorld(t, messages.LevelRepair)
-	w.placeReplicas(1, 0, "a", "c")
-	w.rejoin("c", "c2")
-	w.equal("a replica without a vote is being replaced", Replacing(w.state), false)
+	for replicas, want := range map[string]bool{"{node:'node-a' voter:true}, {node:'gone'}": false, "{node:'gone' voter:true}, {node:'node-a'}, {node:'node-b'}, {node:'node-c'}": true} {
+		state := w.state.Clone()
+		state.Set(groupKey(1), encode(fromText(new(messages.GroupPlacement), "group:1 replicas:["+replicas+"]")))
+		w.equal(replicas, Replacing(state), want)
+	}
 	w.rejoin("a", "a2") // the old ID still has the votes
 	w.refused(&messages.BeginRepair{Node: "node-b", Successor: "b2"}, messages.Conflict, "being replaced")
 }

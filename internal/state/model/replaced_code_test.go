@@ -38,6 +38,10 @@ func TestReplacedCodeIsKeptUntilOtherCodeServes(t *testing.T) {
 	w.wantReplaced("f g")
 	w.starts()
 	w.wantReplaced("f g h")
+	w.deploys("c3", "a", "f", "g")
+	w.deploys("c4", "a", "f", "g")
+	replaced := ReplacedFunctions(w.state, id("processor p"))
+	w.equal("the function that was added last", replaced[len(replaced)-1].Name, "a")
 	w.do(&messages.Delete{Kind: messages.Kind_KIND_PROCESSOR, Name: "p", Force: true})
 	w.wantReplaced("")
 }
@@ -63,7 +67,7 @@ func TestSocketsAreCheckedBeforeTheirCodeIsDeployed(t *testing.T) {
 	} {
 		test.socket.Function = "fresh"
 		_, refusal := CheckSockets(w.state, "check", test.retries, []*messages.Function{{Name: "fresh", Parameters: []*messages.Parameter{{Name: "user"}}}},
-			[]*messages.Object{{Name: "m.fresh", Spec: &messages.Object_Socket{Socket: test.socket}}})
+			[]*messages.Object{fromText(new(messages.Object), "name:'m.valid' socket{function:'fresh'}"), {Name: "m.fresh", Spec: &messages.Object_Socket{Socket: test.socket}}})
 		if got := reasonOf(refusal); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%v: got %q, want %q", test.socket, got, test.want)
 		}

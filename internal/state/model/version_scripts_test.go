@@ -152,6 +152,8 @@ func (w *world) observe(words []string) any {
 		return namesOf(slices.DeleteFunc(allNodes(w.state), func(node *messages.Object) bool {
 			return !node.IsWorkerNode() || !Candidates(w.state, messages.NodeID(node.Id))[0].GetProcessor().Proven
 		}))
+	case "slots":
+		return w.deployed()
 	case "why":
 		return WhyNoNode(w.state, o)
 	case "app":

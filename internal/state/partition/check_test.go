@@ -362,7 +362,7 @@ func TestCheckFindsExactlyTheMissedDispatches(t *testing.T) {
 
 func TestCheckKnowsWhichTicksAndPinnedCallsMustMove(t *testing.T) {
 	f := newFixture(t)
-	f.deploy(withMailQueue(oldImage))
+	f.deploy(withBeat(newImage)) // the free beat slot has another version
 	f.grant(&messages.Grant{Slot: "beat", Beat: true, Window: 1})
 	f.Do(&messages.SetDiskHold{On: true})
 	f.send("tick", "tick")
@@ -372,6 +372,12 @@ func TestCheckKnowsWhichTicksAndPinnedCallsMustMove(t *testing.T) {
 	f.pin("durable")
 	f.Do(&messages.SetDiskHold{On: true})
 	f.upgrade(&processorConfig{}) // the call can move to the current version
+	f.compareDispatchWithCheck()
+
+	f = newFixture(t)
+	f.pin("durable")
+	f.Do(&messages.SetDiskHold{On: true})
+	f.window(1)
 	f.compareDispatchWithCheck()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
@@ -99,15 +100,18 @@ func TestActivityOfEachSituation(t *testing.T) {
 			f.Do(&messages.EndSession{Session: fmt.Sprint("lost/", boot)})
 		}
 	}
-	// retryMany fails n calls. The first 128, which is as many as a query reads, then run again.
-	retryMany := func(f fixture, n int) {
-		f.change("A", &socketConfig{Retrydelay: Int64(0)})
+	failMany := func(f fixture, n int) {
 		f.Batch("A", "many", n)
 		var failures []proto.Message
 		for _, s := range f.lease() {
 			failures = append(failures, &messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Outcome: messages.Outcome_EXCEPTION})
 		}
 		f.Entry(failures...)
+	}
+	// retryMany fails n calls. The first 128, which is as many as a query reads, then run again.
+	retryMany := func(f fixture, n int) {
+		f.change("A", &socketConfig{Retrydelay: Int64(0)})
+		failMany(f, n)
 		f.window(128)
 	}
 	base, a, pinned := newFixture(t), ID("a").Bytes(), ID("pinned").Bytes()
@@ -141,6 +145,28 @@ func TestActivityOfEachSituation(t *testing.T) {
 			retryMany(f, 127)
 			f.send("A", "b")
 		}, &activity{Socket: "A", Retrying: 128, FailedAttempts: 128}},
+		"loss after other retries": {func(f fixture) { failMany(f, 127); f.send("A", "a"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 128, FailedAttempts: 127, LostCall: a, Losses: 2}},
+		"loss that is not read":    {func(f fixture) { failMany(f, 128); f.send("A", "a"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 129, FailedAttempts: 128}},
+		"child of a busy actor": {func(f fixture) {
+			f.start("add", "p")
+			f.send("add", "p2")
+			child := EnqueueOf("A", "a")
+			child.Parent = ID("p").Bytes()
+			f.Do(child)
+			f.Answer(f.lease()[0], messages.Outcome_EXCEPTION)
+		}, &activity{Socket: "A", Retrying: 1, FailedAttempts: 1}},
+		"method of the current version": {func(f fixture) {
+			f.pin("pay")
+			f.Do(&messages.SetDiskHold{On: true})
+			f.upgrade(&processorConfig{})
+		}, &activity{Socket: "pay"}},
+		"woken with a substitute": {func(f fixture) {
+			f.Answer(f.start("pay", "a"), messages.Outcome_RELEASED)
+			f.Do(&messages.SetDiskHold{On: true})
+			c := withoutMethod("pay")
+			c.Versions, c.MissingMethods[0].Version = []string{newImage}, newImage
+			f.deploy(c)
+		}, &activity{Socket: "pay"}},
 		"one loss":              {func(f fixture) { f.send("A", "a"); loseNode(f, 1); f.Answer(f.lease()[0], messages.Outcome_EXCEPTION) }, &activity{Socket: "A", Retrying: 1, FailedAttempts: 1}},
 		"equal losses":          {func(f fixture) { f.send("A", "a", "b"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 2, LostCall: a, Losses: 2}},
 		"older call of a limit": {func(f fixture) { f.send("both", "a"); f.Later(Second); f.send("limited", "b") }, &activity{Socket: "limited", OldestWait: Second}},
@@ -248,6 +274,15 @@ func TestExplanationOfEachSituation(t *testing.T) {
 			f.change("durable", &socketConfig{Paused: true})
 			f.grant(&messages.Grant{Slot: "beat", Beat: true, Window: 1})
 			f.grant(&messages.Grant{Slot: "alone", Kind: messages.SlotKind_SLOT_ALONE, Window: 1})
+		},
+		{partition.Turn, "behind another call of its key"}: func(f fixture) { f.start("A", "a"); f.window(1); f.send("keyed", "x0", "x") },
+		{partition.NoWorker, "no worker"}:                  func(f fixture) { f.deploy(withBeat(oldImage)); f.send("tick", "x") },
+		{partition.Version, "free slot of version " + oldImage}: func(f fixture) { // only unpinned calls lack a node
+			f.change("mail.send", &socketConfig{Kind: messages.FunctionKind_FUNCTION_DURABLE})
+			f.Answer(f.start("mail.send", "x"), messages.Outcome_RELEASED)
+			c := withMailQueue("")
+			c.Commit, c.Versions, c.Routing.Queues[1].Versions = newImage, []string{oldImage}, []string{oldImage}
+			f.deploy(c)
 		},
 		{keyed.AtLimit, "of the missing method add"}: func(f fixture) {
 			f.deploy(withoutMethod("add"))
@@ -435,6 +470,14 @@ func TestChildCallsAreExplainedButNotRetriedWithTheirParent(t *testing.T) {
 	why, _ := partition.Explain(f.State, ID("parent"), f.Now)
 	f.same("the parent names a stall", strings.Contains(why.Text, "stalled"), false)
 	f.same("the parent is retried", f.Do(&messages.RetryNow{Call: ID("parent").Bytes()}).Reply.GetCall() != nil, false)
+
+	f = newFixture(t)
+	f.start("durable", "parent")
+	f.Ok(f.start("A", "child"))
+	reused := EnqueueOf("A", "child")
+	reused.Flowparent = ID("parent").Bytes()
+	f.Do(&messages.SendCall{Call: reused, Step: &messages.Step{Request: 1}})
+	f.same("messages to the partition itself", outbox.Last(f.State, Partition), 0)
 }
 
 func TestOlderLevelsSkipOnlyTheDelayOfARetry(t *testing.T) {
@@ -455,6 +498,25 @@ func TestPinsCountOnlyTheirOwnStalledCalls(t *testing.T) {
 	for id, want := range map[string]int{"P": 0, "Q": 1} {
 		f.same("stalled calls of "+id, partition.QueryPins(f.State, &messages.PinsQuery{Processor: id, Stalled: true})[0].Stalled, want)
 	}
+}
+
+func TestOnlyRunningAttemptsOfTheCanaryHang(t *testing.T) {
+	f := newFixture(t)
+	route := &messages.CanaryRoute{Id: 7, Share: 50, Code: &messages.Code{Commit: "c2"}}
+	names := map[bool][]string{} // by whether the canary runs them
+	for i := range 20 {
+		takes := route.Takes("", ID(fmt.Sprint(i)))
+		names[takes] = append(names[takes], fmt.Sprint(i))
+	}
+	f.deploy(&processorConfig{Commit: "c1", Canary: route})
+	f.grant(&messages.Grant{Commit: "c1", Window: 9, Kind: messages.SlotKind_SLOT_WIDE})
+	quick := f.Send("A", names[false][:2]...)[0]
+	f.Later(Second)
+	f.Ok(quick)
+	f.Send("A", names[true][:2]...)
+	f.Cancel(names[true][0])
+	counts := partition.CanaryCounts(f.State, "P", f.Now+metric.Hour)
+	f.same("hanging calls and busy slots", []any{counts.Functions[0].Hanging, counts.BusySlots}, "[1 0]")
 }
 
 func TestTicksAndCallsWithoutAPlaceOccupyNothing(t *testing.T) {

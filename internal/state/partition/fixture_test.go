@@ -143,6 +143,13 @@ func withMailQueue(version string, missing ...string) *processorConfig {
 	return c
 }
 
+// withBeat is withMailQueue, and also lets node n run the ticks.
+func withBeat(version string) *processorConfig {
+	c := withMailQueue(version)
+	c.Routing.Beat = &messages.QueueRoute{Version: version, Versions: []string{oldImage, newImage}, Groups: []uint32{1}}
+	return c
+}
+
 func (f fixture) override(m *messages.OverrideLimit) {
 	m.Processor, m.Name = "P", "llm"
 	f.Do(m)

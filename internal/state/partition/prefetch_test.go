@@ -2,12 +2,14 @@ package partition_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
@@ -39,16 +41,29 @@ func TestStatesOfActorsAreReadTogether(t *testing.T) {
 		names[i] = fmt.Sprint("actor", i)
 	}
 	grant := &messages.Grant{Session: "a/1", Slot: "s", Processor: "P", Commit: "c1", Window: messages.MaxWindow, Node: "a"}
+	withChildren := func(w *World) *messages.Complete {
+		c := CompleteOf(w.Invoke("add", "parent", "p")[0])
+		c.Changes = new(messages.Changes)
+		for _, id := range names {
+			c.Changes.Requests = append(c.Changes.Requests, &messages.Request{Socket: "add", Partition: uint32(Partition), Arguments: JSONArgs(`"` + id + `"`)})
+		}
+		return c
+	}
 	for name, prepare := range map[string]func(*World) []proto.Message{
-		"calls": func(*World) []proto.Message { return Sends("add", names...) },
-		"batch": func(*World) []proto.Message { return []proto.Message{BatchOf("add", "b", len(names))} },
-		"children": func(w *World) []proto.Message {
-			c := CompleteOf(w.Invoke("add", "parent", "p")[0])
-			c.Changes = new(messages.Changes)
+		"calls":    func(*World) []proto.Message { return Sends("add", names...) },
+		"batch":    func(*World) []proto.Message { return []proto.Message{BatchOf("add", "b", len(names))} },
+		"children": func(w *World) []proto.Message { return []proto.Message{withChildren(w)} },
+		"children in a batch of results": func(w *World) []proto.Message {
+			return []proto.Message{&messages.CompleteBatch{Completes: []*messages.Complete{withChildren(w)}}}
+		},
+		"calls from another partition": func(*World) []proto.Message {
+			sender := kv.NewMap()
 			for _, id := range names {
-				c.Changes.Requests = append(c.Changes.Requests, &messages.Request{Socket: "add", Partition: uint32(Partition), Arguments: JSONArgs(`"` + id + `"`)})
+				c, _ := messages.NewCommand(&messages.SendCall{Call: EnqueueOf("add", id)})
+				outbox.Put(sender, Partition, c)
 			}
-			return []proto.Message{c}
+			d, _ := outbox.Pack(Partition+1, slices.Collect(outbox.Pending(sender)))
+			return []proto.Message{d}
 		},
 		"queued calls": func(w *World) []proto.Message {
 			w.Grant("a/1", "s", 0)

@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/dedup"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -154,4 +156,32 @@ func TestTruncatedJournalEqualsOneThatNeverHadTheTurn(t *testing.T) {
 		return store
 	}
 	Same(t, build(true), build(false))
+}
+
+func TestReadsShowWhatTheRecordsStore(t *testing.T) {
+	f := newFixture(t)
+	tagged := EnqueueOf("A", "tagged")
+	tagged.Tags, tagged.RunTags = []string{"a=b"}, &messages.RunTags{Pairs: []string{"c=d"}}
+	f.Do(tagged)
+	f.Ok(f.lease()[0])
+	var response messages.QueryResponse
+	f.same("error", partition.Recording(f.State, &messages.RecordingQuery{Id: tagged.Id}, f.Now, &response), nil)
+	f.same("recorded tags", []any{response.Recording.Tags, response.Recording.RunTags}, "[[a=b] [c=d]]")
+	f.same("alternates", len(partition.FindAlternates(f.State, &messages.KeyQuery{Id: tagged.Id}, f.Now).Calls), 0)
+
+	f.awaitSteps("durable", "parent", 1)
+	h := journal.MustLoad(f.State, f.Get("parent").Seq)
+	for _, h.Rewind.Done = range []bool{false, true} {
+		if h.Rewind.Done {
+			h.Again = ID("rerun")
+		}
+		h.Save(f.State)
+		j, _, _ := partition.Journal(f.State, &messages.GetJournalRequest{Id: ID("parent").String()}, f.Now)
+		f.same("a rewind and a rerun", []bool{j.LastRewind != nil, f.Get("parent").Again != nil}, []bool{h.Rewind.Done, h.Rewind.Done})
+	}
+	step, _ := call.Get(f.State, h.Seq+1)
+	step.Held = messages.Hold_HOLD_STALLED
+	new(call.Recent).Put(f.State, step)
+	why, _ := partition.Explain(f.State, step.ID(), f.Now)
+	f.same("the call that holds the step", why.Behind, ID("parent"))
 }

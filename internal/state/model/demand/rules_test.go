@@ -181,6 +181,13 @@ func TestOnlyNodesThatCanRunAProcessorCountForIt(t *testing.T) {
 			t.Errorf("the shared calls or the queues are wrong in %v", d)
 		}
 	}
+	for placed, want := range map[int]int{maxSampledNodes - 1: maxSampledNodes + 2, maxSampledNodes: maxSampledNodes} {
+		s, o := Read(n.state), n.processor("p")
+		s.placed[o.Id] = make([]messages.NodeID, placed)
+		if got := len(s.nodesOf(o)); got != want {
+			t.Errorf("with slots on %d nodes, %d nodes count, want %d", placed, got, want)
+		}
+	}
 }
 
 func TestPoolsCountOnlyTheDemandThatMoreMachinesWouldMeet(t *testing.T) {

@@ -252,6 +252,9 @@ func TestReleaseWaitsForOutboxes(t *testing.T) {
 	if progress.Stage >= erasure.Delivered || release(w, progress).Stage != erasure.Released {
 		t.Errorf("before the delivery, the progress was %v", progress)
 	}
+	if w.Finish("A", "later"); release(w, progress).Stage != erasure.Released {
+		t.Error("the release waits for a later message")
+	}
 }
 
 func TestSearchFindsStartedAndQueuedCallsAcrossPages(t *testing.T) {

@@ -3,6 +3,7 @@ package erasure_test
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"testing"
@@ -176,6 +177,9 @@ func TestErasuresAreLimitedAndRepeatable(t *testing.T) {
 			t.Errorf("reading %s returns %q", name, got)
 		}
 	}
+	for left := range timer.OfKinds(w.State, timer.Clear) {
+		t.Errorf("no arrival is left, but the timer %v is", left)
+	}
 }
 
 func TestErasedDurableCallsAndWorkflowsLeaveNothing(t *testing.T) {
@@ -185,6 +189,18 @@ func TestErasedDurableCallsAndWorkflowsLeaveNothing(t *testing.T) {
 	eraseSecret(w, ID(secret))
 	w.Do(WorkflowOf(t, "workflow", `{"event": "signed"}`, `"secret"`))
 	w.Cancel("workflow")
+	// Cleanup that did not fit in one command is marked by the workflow's position, or by that of a member.
+	seq := w.Get("workflow").Seq
+	key := func(prefix string, place uint64) []byte { return binary.BigEndian.AppendUint64([]byte(prefix), place) }
+	member, _ := proto.Marshal(&messages.WorkflowState{Tree: seq})
+	for _, mark := range [][]byte{key("w/h/", seq), key("w/x/", 99)} {
+		store := w.State.Clone()
+		store.Set(key("w/w/", 99), member)
+		store.Set(append(mark, 0, 0, 0, 0), []byte{})
+		if got := erasure.Search(store, &query{Ids: idsOf("workflow")}).Calls[0].Obstacle; got != "still stopping" {
+			t.Errorf("with the mark %q, the obstacle is %q", mark, got)
+		}
+	}
 	eraseSecret(w, ID("workflow"))
 }
 
@@ -200,7 +216,7 @@ func TestReleaseWaitsForEachEarlierTimerAndNoLaterOne(t *testing.T) {
 		timer.Set(w.State, drop(last))
 		timer.Set(w.State, drop(9))
 		progress = release(w, progress)
-		if timer.Drop(w.State, drop(last)); progress.Stage == erasure.Released || release(w, progress).Stage != erasure.Released {
+		if timer.Drop(w.State, drop(last)); erasure.Release(w.State, progress).Stage != progress.Stage+1 || release(w, progress).Stage != erasure.Released {
 			t.Errorf("the release did not wait for exactly timer %d", last)
 		}
 	}
@@ -238,16 +254,29 @@ func TestDurableCallIsErasedOnceItsJournalIsGone(t *testing.T) {
 	eraseSecret(w, ID(secret))
 
 	w = &World{T: t, State: w.State.Clone(), Now: w.Now, Index: w.Index}
-	h := journal.MustLoad(w.State, w.Get("long").Seq)
-	for range 5000 {
-		h.AddTurn(w.State, &messages.Turn{Number: h.Turns + 1}, 0)
+	lengthen := func(name string, turns int) {
+		h := journal.MustLoad(w.State, w.Get(name).Seq)
+		for range turns {
+			h.AddTurn(w.State, &messages.Turn{Number: h.Turns + 1}, 0)
+		}
+		h.Save(w.State)
 	}
-	h.Save(w.State)
+	lengthen("long", 5000)
 	if erase(w, ID("long")) {
 		t.Fatal("one command has deleted the whole journal")
 	}
 	if w.Ticks(); !erase(w, ID("long")) {
 		t.Error("the call remains after its journal")
+	}
+
+	w.Grant("n/1", "0", 16)
+	names := strings.Fields("a b c d e f")
+	w.Finish("F", names...)
+	for _, name := range names[:5] { // together, they exceed the work of one command
+		lengthen(name, 3300)
+	}
+	if got := w.Do(&messages.EraseCalls{Ids: idsOf(names...)}).Reply.GetCall().GetCall(); !bytes.Equal(got.GetId(), ID("f").Bytes()) {
+		t.Errorf("the erasure has stopped at %v", got)
 	}
 }
 
@@ -267,5 +296,9 @@ func TestStageWithTooManyTimersDoesNotStart(t *testing.T) {
 	}
 	if p := erasure.Release(store, &messages.ReleaseProgress{Stage: erasure.Delivered}); p.Stage != erasure.Delivered || len(p.Timers) > 0 {
 		t.Errorf("the release is at stage %d with %d timers", p.Stage, len(p.Timers))
+	}
+	timer.Drop(store, timer.Timer{At: 1, Kind: timer.DropItems, Target: timer.Seq(0)})
+	if p := erasure.Release(store, &messages.ReleaseProgress{Stage: erasure.Delivered}); len(p.Timers) != 200_000 {
+		t.Errorf("at the limit, the release is at stage %d with %d timers", p.Stage, len(p.Timers))
 	}
 }

@@ -71,6 +71,16 @@ func TestKeyFromAWrongClockDoesNotLockOutNewKeys(t *testing.T) {
 			t.Errorf("after %d days: remembered is %t", days, remembered)
 		}
 	}
+
+	w = keepingOne(t) // the call is dropped only after its deduplication window
+	w.Socket("A", Keeping(&messages.Retention{Age: (2 * day).Milliseconds()}))
+	w.Leap(10 * day)
+	key := madeAt(int((10 * day).Milliseconds()), 1)[0]
+	w.Finish("A", key)
+	w.Later((3 * day).Microseconds())
+	w.Do(&messages.Tick{Wall: AMomentAgo + (3 * day).Microseconds()})
+	w.Gone(key)
+	w.One(w.Send("A", madeAt(int((3*day).Milliseconds()), 1)...), madeAt(int((3 * day).Milliseconds()), 1)[0])
 }
 
 func TestStartDatesFollowACorrectedClock(t *testing.T) {
