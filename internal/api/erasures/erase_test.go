@@ -25,8 +25,9 @@ type slowPartition struct {
 	backend.Cluster
 	began   time.Time
 	latency time.Duration
-	stops   []messages.CallID // the call at which each EraseCalls stops
-	stages  []uint32          // that the queries of a release return
+	stops   []messages.CallID    // the call at which each EraseCalls stops
+	stages  []uint32             // that the queries of a release return
+	owned   []*messages.Erasable // the calls of any actor
 	err     error
 	log     []string
 }
@@ -59,6 +60,9 @@ func (p *slowPartition) Propose(_ context.Context, _ messages.GroupID, m proto.M
 func (*slowPartition) ReadIndex(context.Context, messages.GroupID) (uint64, error) { return 1, nil }
 
 func (p *slowPartition) Query(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+	if len(q.GetErasable().GetActors()) > 0 {
+		return &messages.QueryResponse{Erasable: &messages.ErasablePage{Calls: p.owned}}, nil
+	}
 	if q.GetRelease() == nil {
 		return &messages.QueryResponse{Erasable: &messages.ErasablePage{Blocks: []uint64{7}}}, nil
 	}
@@ -117,6 +121,13 @@ func TestAnErasureContinuesWhileItMakesProgress(t *testing.T) {
 		p = &slowPartition{err: messages.Unavailable}
 		if _, err := p.service().begin(t.Context(), new(messages.Erasure), make([]*messages.BlankedAudit, maxBlanked+1)); err == nil || len(p.log) != 1 {
 			t.Errorf("after a failed command, got %q and %v", p.log, err)
+		}
+		// An actor can receive another call after its calls were selected.
+		p = &slowPartition{stages: []uint32{erasure.Delivered}, owned: []*messages.Erasable{{Id: b.Bytes(), Ended: true}}}
+		s, selected := p.service(), planOf(ids{a})
+		selected.source, selected.Actors = live{s}, []*selection.Actor{{Class: &selection.Class{Prefixes: []string{"shop.Cart"}}, ID: "zoe", Found: true}}
+		if err := s.delete(t.Context(), selected); err != nil || !slices.Contains(p.log, "0s calls 2") {
+			t.Errorf("with a late call, got %q and %v", p.log, err)
 		}
 	})
 }

@@ -91,6 +91,13 @@ func TestStreamsSendChangesAndHeartbeatsUntilTheClientLeaves(t *testing.T) {
 			})
 		}
 	}
+	// A client reconnects only after a temporary failure.
+	for r, want := range map[*refusal]string{errBusy: "retry:", errInternal: "retry:", errUnavailable: "retry:", errToken: "event: failed", errGone: "event: failed"} {
+		w := httptest.NewRecorder()
+		if (&stream{w: w}).fail(r); !strings.HasPrefix(w.Body.String(), want) {
+			t.Errorf("%v: got %q, want %q", r, w.Body, want)
+		}
+	}
 }
 
 func TestABusyStreamPollsProgressTwiceASecondAndAtItsEnd(t *testing.T) {

@@ -162,6 +162,16 @@ func TestAppDeterminesTheNameAndTheValidFlags(t *testing.T) {
 			t.Errorf("got %s and --runtime %q, want %s", got, found.Runtime, c.want)
 		}
 	}
+	// A link such as "current" may move to the next release.
+	release, _ := filepath.EvalSymlinks(t.TempDir())
+	link := filepath.Join(t.TempDir(), "current")
+	os.WriteFile(filepath.Join(release, "shop.py"), nil, 0o600)
+	os.Symlink(release, link)
+	t.Chdir(link)
+	var c Config
+	if err := c.findApp(t.Context(), ExternalOptions{App: messages.AppPython, Target: "shop"}); err != nil || c.Installed.Environment.Dir != release {
+		t.Errorf("in a linked directory, got %+v and %v, want %s", c.Installed, err, release)
+	}
 	removed := t.TempDir()
 	t.Chdir(removed)
 	os.Remove(removed)

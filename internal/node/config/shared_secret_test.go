@@ -70,6 +70,7 @@ func TestTheSecretThatOpensTheDataWins(t *testing.T) {
 		"an upgrade":                            {shared: "a", used: "a", want: "aa"},
 		"an upgrade with --data":                {shared: "a", used: "a", withData: true, want: "aa"},
 		"--data below an unrelated secret":      {shared: "b", used: "a", withData: true, want: "-b"},
+		"--data with its own secret":            {own: "b", shared: "a", used: "a", withData: true, want: "ba"},
 		"a move to a new machine":               {own: "a", used: "a", want: "aa"},
 		"a move beside another network":         {own: "a", shared: "b", used: "a", sibling: "b", want: "ab"},
 		"a recovered directory":                 {own: "a", shared: "b", want: "ab"},

@@ -195,4 +195,7 @@ func TestAdviceFitsTheObstacle(t *testing.T) {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
+	if got := Command("/var/lib/flow", ""); got != "flow-node repair --data /var/lib/flow" {
+		t.Errorf("for a directory that needs no quotes, got %s", got)
+	}
 }
