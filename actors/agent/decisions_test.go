@@ -338,7 +338,9 @@ func TestDecisionsAboutMethods(t *testing.T) {
 		"despite a known home": func(w *write) { *w = write{homeWait: 1} },
 	})
 	checkDecision(t, "a leased method reads its maps from the partition", func(s *stage) *mapReads {
-		return &mapReads{seat: &seat{crew: s.crew, ledger: newLedger()}, start: &messages.Start{CommitsMaps: true}}
+		l := &lease{start: &messages.Start{Kind: messages.FunctionKind_FUNCTION_METHOD, CommitsMaps: true}}
+		(&loader{seat: &seat{crew: s.crew, ledger: newLedger()}}).addMaps(l, new(Work))
+		return l.reads
 	}, func(m *mapReads) bool {
 		result := make(chan error)
 		m.read("tag", &messages.MapRange{Key: "1"}, func(_ *messages.MapPage, err error) { result <- err })
