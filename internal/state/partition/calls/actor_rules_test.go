@@ -172,6 +172,8 @@ func TestErasedCallRemovesOnlyItsOwnTracesFromItsKey(t *testing.T) {
 	other := EnqueueOf("A", "neighbour")
 	other.Content = []byte("other")
 	w.Refuse(messages.Conflict, "other content", other)
+	other.Id = ID("secret").Bytes()
+	equal(t, "an erased key accepts any content", isDuplicate(w, other), true)
 }
 
 func TestErasureRemovesTheFeedsOfOnlyItsActor(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -81,14 +82,26 @@ func newCandidate() candidate {
 	c := candidate{ctx: apply.New(kv.NewMap(), 1, 1000, new(apply.Recent), nil), rec: &call.Record{Call: &messages.Call{Kind: method}},
 		k: &socket.Socket{Config: &messages.ConfigureSocket{Processor: "P", Kind: method, RunAhead: true, MaxLength: 1}}}
 	c.ctx.Partition.Level, c.k.Counts.Queued, c.p = messages.FeatureLevel, 1, c.ctx.Processor("P")
-	c.p.Config = &messages.ConfigureProcessor{Commit: "c1", Code: &messages.Code{Commit: "c1"}, Status: processor.Running, Versions: []string{"v1"}}
+	c.p.Config = &messages.ConfigureProcessor{Processor: "P", Commit: "c1", Code: &messages.Code{Commit: "c1"}, Status: processor.Running, Versions: []string{"v1"}}
 	c.p.Credits.Set(c.p.Credits.Open(), 0, true, false)
 	return c
 }
 
+type noJournals struct{ apply.Journals }
+
+func (noJournals) Accepted(*apply.Context, *socket.Socket, *call.Record)                            {}
+func (noJournals) Leased(*apply.Context, *processor.Processor, *call.Record, *messages.Start, bool) {}
+
 func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
 	canary := &messages.CanaryRoute{Code: &messages.Code{Commit: "c2"}}
 	decisions := map[string]func(candidate) bool{
+		"step": func(c candidate) bool {
+			l := &slot.Slot{Name: slot.Name{Session: "a/1", Slot: "s"}, Window: 1}
+			l.Bind(c.ctx.Tx, "P", 0)
+			l.Save(c.ctx.Tx)
+			c.ctx.Journals, c.k.Config.Kind, c.rec.Step = noJournals{}, messages.FunctionKind_FUNCTION_STEP, &messages.Step{Closure: new(messages.Closure)}
+			return StartStep(c.ctx, c.k, c.rec) && c.rec.State == messages.CallState_RUNNING
+		},
 		"direct":   func(c candidate) bool { return takesAtOnce(c.ctx, c.k, c.p) },
 		"chain":    func(c candidate) bool { return canChain(c.ctx, c.p, c.k, c.rec) },
 		"ordinary": func(c candidate) bool { return MayStartLimited(c.k, &limit.Queue{}) },
@@ -98,26 +111,30 @@ func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
 		"woken": func(c candidate) bool { return c.k.MayLease(true) },
 		"full":  func(c candidate) bool { c.p.Credits.Close(0); return CheckRoom(c.ctx, c.k) != nil },
 		"load": func(c candidate) bool {
-			if c.p.SaveState(c.ctx.Tx); c.p.ID == "P" {
-				c.p.SaveConfig(c.ctx.Tx)
-			}
-			return CanLoadIndex(c.ctx.Tx, actor.Index{Loader: actor.Loader{Processor: "P", Commit: "c1", Method: "Cart.add"}})
+			c.p.SaveState(c.ctx.Tx)
+			c.p.SaveConfig(c.ctx.Tx)
+			return CanLoadIndex(c.ctx.Tx, actor.Index{Loader: actor.Loader{Processor: c.p.Config.Processor, Commit: "c1", Method: "Cart.add"}})
 		},
 	}
 	for name, c := range map[string]struct {
 		change func(candidate)
 		denied string
 	}{
-		"nothing":                    {func(candidate) {}, ""},
-		"pinned to the current code": {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c1"} }, ""},
-		"pinned to other code":       {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c2"} }, "chain"},
-		"rerun on other code":        {func(c candidate) { c.rec.SameCommit, c.p.Config.Canary = "c2", canary }, "chain direct"},
-		"call waits for a version":   {func(c candidate) { c.p.VersionQueue("v1", 1, false) }, "direct"},
-		"another call holds":         {func(c candidate) { c.k.Holder.Seq = 7 }, "ordinary"},
-		"socket is draining":         {func(c candidate) { c.k.Stage = socket.Draining }, "direct full"},
-		"socket is forced to end":    {func(c candidate) { c.k.Stage = socket.Forced }, "direct ordinary holder woken full"},
-		"processor is leaving":       {func(c candidate) { c.p.Leaving = true }, "load"},
-		"processor is unknown":       {func(c candidate) { c.p.ID = "Q" }, "load"},
+		"nothing":                     {func(candidate) {}, ""},
+		"pinned to the current code":  {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c1"} }, ""},
+		"pinned to other code":        {func(c candidate) { c.rec.Step = &messages.Step{Commit: "c2"} }, "chain"},
+		"rerun on other code":         {func(c candidate) { c.rec.SameCommit, c.p.Config.Canary = "c2", canary }, "chain direct step"},
+		"call waits for a version":    {func(c candidate) { c.p.VersionQueue("v1", 1, false) }, "direct step"},
+		"another call holds":          {func(c candidate) { c.k.Holder.Seq = 7 }, "ordinary"},
+		"second attempt has ended":    {func(c candidate) { c.rec.Attempt, c.rec.Events = 2, []*messages.Event{{}} }, ""},
+		"third attempt has ended":     {func(c candidate) { c.rec.Attempt, c.rec.Events = 3, []*messages.Event{{}} }, "chain"},
+		"one lease is left":           {func(c candidate) { c.ctx.Leased = apply.MaxLeases - 1 }, ""},
+		"no lease is left":            {func(c candidate) { c.ctx.Leased = apply.MaxLeases }, "step"},
+		"deadline is due":             {func(c candidate) { c.ctx.Partition.WakeDeadlines = c.ctx.Now }, "step"},
+		"socket is draining":          {func(c candidate) { c.k.Stage = socket.Draining }, "direct step full"},
+		"socket is forced to end":     {func(c candidate) { c.k.Stage = socket.Forced }, "direct step ordinary holder woken full"},
+		"processor is leaving":        {func(c candidate) { c.p.Leaving = true }, "load"},
+		"loader of another processor": {func(c candidate) { c.p.Config.Processor = "Q" }, "load"},
 	} {
 		for decision, decide := range decisions {
 			x := newCandidate()
@@ -144,6 +161,9 @@ func TestMalformedInputIsRejectedWithoutAPanic(t *testing.T) {
 	if _, _, open := PeekParent(c.ctx, &call.Record{Call: &messages.Call{Parent: id.Bytes(), Step: new(messages.Step)}}); open {
 		t.Error("a task that reuses the key of a step's parent has an open round")
 	}
+	if IsForeign(c.ctx, id, nil) {
+		t.Error("a call without a step belongs to an earlier run")
+	}
 }
 
 func TestInconsistentStateStopsTheReplica(t *testing.T) {
@@ -164,7 +184,7 @@ func TestInconsistentStateStopsTheReplica(t *testing.T) {
 		}, "no free slot"},
 		"slot without a credit": {func(c candidate) {
 			l := &slot.Slot{Name: slot.Name{Session: "a/1", Slot: "s"}}
-			l.Bind(c.ctx.Tx, "P", 0)
+			l.Bind(c.ctx.Tx, c.p.ID, 0)
 			l.Save(c.ctx.Tx)
 			versionSlot(c)
 		}, "no free slot"},
@@ -234,6 +254,11 @@ func TestRouterOffersEachCallOnlyItsOwnSlots(t *testing.T) {
 			t.Errorf("%+v: got %t, or a call of the current commit needs another version", c, got)
 		}
 	}
+	x := newCandidate()
+	x.k.Config.Kind, x.k.Config.Function, x.rec.Step = 0, tick, &messages.Step{Commit: "v0"}
+	if !(&router{ctx: x.ctx, p: x.p}).hasSlot(x.k, x.rec) {
+		t.Error("a tick whose version has no node does not get a free ordinary slot")
+	}
 }
 
 // Replicas of different releases must compute the same delay. These are the first outputs for the seed 0.
@@ -242,6 +267,49 @@ func TestDelayAfterALossFollowsSplitMix64(t *testing.T) {
 		want := 10*time.Second + time.Duration(random%uint64(50*time.Second))
 		if got := lostDelay(new(apply.Context), &call.Record{Call: &messages.Call{Seq: uint64(i + 1)}}); got != want.Microseconds() {
 			t.Errorf("call %d waits %d µs, want %v", i+1, got, want)
+		}
+	}
+}
+
+// Older replicas do neither, and a needless timer is stored state too.
+func TestEditsAndStepsChangeTheScheduleOnlyFromTheirLevel(t *testing.T) {
+	for level := uint32(messages.LevelTurnClaims - 1); level <= messages.LevelStoredNames; level++ {
+		c := newCandidate()
+		c.ctx.Partition.Level, c.k.Config.Kind = level, messages.FunctionKind_FUNCTION_DURABLE
+		c.ctx.NewSocket(messages.StepSocket(c.k.ID)).Woken.Calls = 1
+		if first := stepsFirst(c.ctx, c.k) != nil; first != (level >= messages.LevelTurnClaims) {
+			t.Errorf("at level %d, steps go first: %t", level, first)
+		}
+		for stalled := range 2 {
+			if watchEdit(c.ctx, "P"); (len(timer.All(c.ctx.Tx)) > 0) != (stalled > 0 && level == messages.LevelStoredNames) {
+				t.Errorf("at level %d with %d stalled calls, an edit sets %v", level, stalled, timer.All(c.ctx.Tx))
+			}
+			journal.AddStalled(c.ctx.Tx, 1, uint64(stalled+1))
+		}
+	}
+}
+
+func TestKeysOfACallDependOnItsKind(t *testing.T) {
+	c, parent := newCandidate(), messages.NewCallID("parent", 1, 0)
+	call.Remember(c.ctx.Tx, parent, 1)
+	c.ctx.Recent.Calls.Put(c.ctx.Tx, &call.Record{Call: &messages.Call{Id: parent.Bytes(), Seq: 1, MailboxKey: "parent"}})
+	for want, x := range map[string]struct {
+		kind   messages.FunctionKind
+		perTag string
+	}{"own": {}, "parent": {messages.FunctionKind_FUNCTION_STEP, ""}, "acme": {messages.FunctionKind_FUNCTION_STEP, "tenant"}} {
+		rec := &call.Record{Call: &messages.Call{Kind: x.kind, Parent: parent.Bytes(), MailboxKey: "own", Tags: []string{"tenant=acme"}}}
+		if got := limitKeyOf(c.ctx, &limit.Limit{Declaration: limit.Declaration{PerTag: x.perTag}}, rec); got != want {
+			t.Errorf("%+v: the key in a shared limit is %q, want %q", x, got, want)
+		}
+	}
+	// Readers and merged calls never wait in a key, so max_waiting does not apply to them.
+	for i, k := range []*socket.Socket{
+		{Config: &messages.ConfigureSocket{Keys: &messages.KeyRules{MaxWaiting: 1}}},
+		{Config: &messages.ConfigureSocket{Keys: &messages.KeyRules{MaxWaiting: 1, Debounce: 1}}},
+		{Config: &messages.ConfigureSocket{Keys: &messages.KeyRules{MaxWaiting: 1}, Kind: messages.FunctionKind_FUNCTION_READONLY_METHOD}, Scheduling: socket.Scheduling{Class: 1}},
+	} {
+		if limited := maxWaiting(k) > 0; limited != (i == 0) {
+			t.Errorf("{%v} limits the waiting calls: %t", k.Config, limited)
 		}
 	}
 }

@@ -20,6 +20,7 @@ func TestDeadlineRecordsHowFarACallCame(t *testing.T) {
 		{"batch of methods", "method deadline:10 batch wait:10", "error=deadline"},
 		{"socket became a method", "pause deadline:10 batch method limit resume wait:10", "error=deadline; limit=db"},
 		{"delayed batch", "deadline:10 batch:5 wait:9", "state=RUNNING; deadline=6"},
+		{"TTL of a call behind another in a revoked slot", "ttl:5 other-call send wait:9 revoke", "state=EXPIRED; overdue=false"},
 	})
 }
 
@@ -183,6 +184,7 @@ func TestCallsPreferTheSlotsThatHaveTheirInstance(t *testing.T) {
 		{"home beyond the concurrency", "reader write:300 node:b closed-node:a other-call node:a concurrency send", "node=b"},
 		{"slot for ticks replaces the home", "reader write:300 revoke beat-node:b node:c send", "node=c"},
 		{"class removed during the attempt", away + "remove-class ok", "state=FINISHED"},
+		{"loaded by a writer", "method write:300 other-call other-call node:b send release ok reader send", "node=a"},
 	})
 }
 

@@ -242,3 +242,17 @@ func TestRewindCancelsChildrenOnlyWhileItWaitsAndWithinItsBudget(t *testing.T) {
 		}
 	}
 }
+
+// The head of a rerun does not record a copied cancellation, and older replicas do not look for it.
+func TestSecondRerunFindsTheCancellationFromItsLevelOn(t *testing.T) {
+	tx, h := journalWith()
+	for _, kind := range []messages.InputKind{messages.InputKind_INPUT_CANCEL, messages.InputKind_INPUT_EVENT} {
+		h.AddInput(tx, &messages.TurnInput{Kind: kind})
+	}
+	for level, want := range map[uint32]uint32{messages.LevelRewind - 1: 0, messages.LevelRewind: 1} {
+		s := &source{Head: h}
+		if s.read(&apply.Context{Tx: tx, Partition: apply.Partition{Level: level}}); s.cancel != want {
+			t.Errorf("at level %d, the cancellation is input %d", level, s.cancel)
+		}
+	}
+}

@@ -228,6 +228,10 @@ func TestAttemptNumberIsReservedOnlyForALoneStep(t *testing.T) {
 		{"function now runs alone", "wide [step] alone claim:1", "reply=refused"},
 		{"level 11", "level:11 [step] claim:1", "reply=accepted; attempt=2"},
 		{"claim of an earlier round", "[step,more] note:1 [continue] claim [step]", "reply=refused; offer=true"},
+		{"claim of a full slot", "[step] crowd claim:1", "reply=accepted; node=a"},
+		{"claim of a closed slot", "[step] window:0 claim:1", "reply=refused"},
+		{"first attempt uses the parent's coroutine", "[step]", "warm=true; offer=true"},
+		{"later attempts replay", "[step] release:1", "warm=false; offer=false"},
 	})
 }
 

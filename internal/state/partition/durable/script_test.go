@@ -33,6 +33,7 @@ type script struct {
 	config *messages.ConfigureProcessor
 	reply  string          // to the latest repair, rewind, claim or refused command
 	offer  bool            // whether the latest step got an offer
+	warm   bool            // whether the latest step came without a history
 	noted  messages.CallID // a child that outlives its round
 }
 
@@ -80,12 +81,15 @@ func (s *script) apply(m proto.Message) *messages.Reply {
 	if r.Reply.Error != nil {
 		s.reply = "refused: " + r.Reply.Error.Err().Error()
 	}
+	if c, ok := m.(*messages.Complete); ok && c.Claim == 0 && r.Reply.GetCompleted().GetClaimRefused() {
+		s.T.Fatal("a claim that was never made is refused")
+	}
 	for _, start := range Starts(r) {
 		first, again := proto.CloneOf(start), s.leased(messages.CallIDFrom(start.Call))
 		if first.Claimed = false; first.Turn != nil { // only the first start can rely on the worker's memory
 			first.Turn.History = again.Turn.GetHistory()
 			if step := first.Turn.Step; step != nil {
-				s.offer, step.Offer = step.Offer != nil, nil
+				s.offer, s.warm, step.Offer = step.Offer != nil, len(start.Turn.History) == 0, nil
 			}
 		}
 		if first.Canary = again.Canary; !proto.Equal(first, again) {
@@ -256,6 +260,10 @@ func (s *script) act(action, argument string) {
 		c := s.completion(cmp.Or(s.openChild(n), s.noted), messages.Outcome_OK)
 		c.Claim = s.Now
 		s.reply = map[bool]string{false: "accepted", true: "refused"}[s.apply(c).GetCompleted().ClaimRefused]
+	case "crowd": // the slot becomes full, and another node is idle
+		s.Send("A", "other")
+		s.act("window", "1")
+		s.apply(&messages.Grant{Session: "b/1", Slot: "s", Processor: "P", Commit: s.config.Commit, Window: 8, Node: "b"})
 	case "note":
 		s.noted = s.openChild(n)
 	case "tag":
@@ -343,7 +351,7 @@ func (s *script) facts() map[string]any {
 		}
 	}
 	return map[string]any{
-		"reply": s.reply, "offer": s.offer, "claims stopped": c.ClaimRefused, "stall events": strings.Count(fmt.Sprint(Events(c)), "stalled"),
+		"reply": s.reply, "offer": s.offer, "warm": s.warm, "node": c.Node, "claims stopped": c.ClaimRefused, "stall events": strings.Count(fmt.Sprint(Events(c)), "stalled"),
 		"state": c.State, "error": c.Error.GetType(), "stalled": c.Stalled, "crashes": c.Crashes, "log": string(c.Log),
 		"history": strings.Join(history, ", "), "last event": history[len(history)-1], "own run": messages.CallIDFrom(c.Tracking) == s.id,
 		"pin": h.Pin, "upgrading": h.Upgrading, "upgrade error": h.UpgradeError, "rewinds": h.Rewind.Count, "cancelled children": h.Rewind.Open,

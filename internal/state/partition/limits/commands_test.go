@@ -93,6 +93,11 @@ func TestPauseOfASnoozeOutlastsAnErasureButNotItsLimit(t *testing.T) {
 	w.Declare()
 	w.declare(&declared{})
 	w.One(w.send("A", "a4"), "a4")
+
+	w.Declare(&declared{Name: "llm"})
+	w.set(&override{Paused: new(true)})
+	w.WantStarted(w.send("A", "b1"))
+	w.One(w.Declare(), "b1")
 }
 
 func TestDroppedLimitIsDeletedOnlyWithTheLastSocketOfItsProcessor(t *testing.T) {
@@ -107,6 +112,16 @@ func TestDroppedLimitIsDeletedOnlyWithTheLastSocketOfItsProcessor(t *testing.T) 
 			t.Errorf("the limit of %s was deleted", m.Processor)
 		}
 		w.Do(&messages.ConfigureProcessor{Processor: m.Processor})
+	}
+
+	// A command sees the limits that an earlier one of its entry has declared.
+	w.Entry(&messages.ConfigureLimits{Processor: "R", Limits: []*declared{{Name: "new"}}}, &messages.ConfigureLimits{Processor: "R"})
+	if !limit.Load(w.State, limit.ID{Processor: "R", Name: "new"}).Dropped {
+		t.Error("a new limit was not dropped")
+	}
+	w.Entry(&messages.ConfigureLimits{Processor: "R", Limits: []*declared{{Name: "last"}}}, &messages.RemoveProcessor{Processor: "R"})
+	if w.Ticks(); len(limit.All(w.State, "R")) > 0 {
+		t.Error("a new limit has outlived its processor")
 	}
 
 	ended := w.send("A", "a1")[0]

@@ -37,4 +37,10 @@ func TestLoadedValueReplacesOnlyAnAbsentOne(t *testing.T) {
 			t.Errorf("actor %s with %s has the value %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
+	class := &Class{Scope: 1}
+	class.SaveIndexes(store, []Index{x})
+	class.SaveIndexes(store, nil)
+	if stored, _ := LoadClass(store, 1); stored.hasIndexes {
+		t.Error("every write still looks for the class's dropped index")
+	}
 }

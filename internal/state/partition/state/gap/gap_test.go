@@ -30,6 +30,9 @@ func TestMergingNeverMakesDataDueEarlier(t *testing.T) {
 	if merged.Save(tx); !slices.Equal(Load(tx), merged) {
 		t.Errorf("stored %v, loaded %v", merged, Load(tx))
 	}
+	if least := minLength.Microseconds(); (List{}).Unrecorded(0, least, least) != least || (List{}).Unrecorded(0, least, least-1) != 0 {
+		t.Errorf("gaps must be recorded from %v on", minLength)
+	}
 	jump := List{{End: 100, Length: 30}}
 	if within := 30 + 10*time.Second.Microseconds(); jump.JumpedAt(within) != 70 || jump.JumpedAt(within+1) != 0 {
 		t.Error("a gap must explain a lead of up to 10 seconds more than its length")

@@ -46,6 +46,9 @@ func TestUnblockedKeysOfferTheirFirstCallsInTurn(t *testing.T) {
 			l.UpdateOffers(store, k)
 			k.Save(store)
 			l.Save(store)
+			if len(l.Queues) > 2 || len(k.Lanes) > 2 {
+				t.Fatalf("seed %d, step %d: two routes have %d queues and %d lanes", seed, step, len(l.Queues), len(k.Lanes))
+			}
 			if err := compareOffers(store, Load(store, id), waiting, turns); err != nil {
 				t.Fatalf("seed %d, step %d: %v", seed, step, err)
 			}
