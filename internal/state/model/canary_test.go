@@ -265,8 +265,13 @@ func TestOnlyPassedCommitsServeAtRandom(t *testing.T) {
 	}
 }
 
-func TestRepeatedDeploymentCanSkipItsCanary(t *testing.T) {
-	w, again := withCanary(t), commit("c2", "f", "g", "h")
+func TestRepeatedDeploymentCanStartOrSkipItsCanary(t *testing.T) {
+	w, again := withRollouts(t), commit("c2", "f", "g", "h")
+	w.do(again)
+	w.set("p", &messages.Processor{Canary: "10%"}, canaryField)
+	w.do(again)
+	w.starts()
+	w.serves("c1", "p.f p.g p.h", "update to commit c2 is a canary")
 	again.SkipCanary = true
 	w.do(again)
 	w.starts()

@@ -121,6 +121,22 @@ func TestArrivingMethodChangesTheExpiryOnlyAtTheTakeover(t *testing.T) {
 			t.Errorf("with node %s, the expiries are %d and %d", node, a, b)
 		}
 	}
+
+	w = withCarts(t, true)
+	m = w.manifest(1, "a.Basket.add", "a.Cart.add")
+	m.Functions[0].Kind, m.Functions[1].Kind, m.Sockets[0].Socket.Expire = messages.FunctionKind_FUNCTION_METHOD, messages.FunctionKind_FUNCTION_METHOD, 1000
+	w.startCart("v2-a", m)
+	w.equal("the expiry of a new class", w.told("a.Basket.add").Expire, 1000)
+	w.startCart("v2-b", m)
+	w.stopNodes("v1-a", "v1-b")
+	for _, sent := range append(w.sent(1), w.sent(2)...) {
+		c, _ := sent.(*messages.ConfigureProcessor)
+		for _, missing := range c.GetMissingMethods() {
+			if missing.Version != "" && !slices.Contains(c.Versions, missing.Version) {
+				t.Errorf("the partition gets %v with only the versions %v", missing, c.Versions)
+			}
+		}
+	}
 }
 
 func TestGitReportsMissingMethodsOnlyIfCallsStall(t *testing.T) {
@@ -158,6 +174,9 @@ func TestSettingsOfMethodsNeedTheirLevel(t *testing.T) {
 	w.refused(mix, messages.Conflict, "level 14")
 
 	w = withCarts(t, false)
+	invalid := updateFromText("processor", "shop", "mixed_methods:true wait_for_code:1000")
+	invalid.Functions = functionsNamed("twice", "twice")
+	w.refused(invalid, messages.Invalid, "twice") // valid settings do not end the checks
 	if w.do(limit); w.told("a.Cart.add").MaxWaiting != 5 {
 		t.Errorf("the partition has %v", w.told("a.Cart.add"))
 	}

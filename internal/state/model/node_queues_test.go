@@ -522,4 +522,7 @@ func TestOnlyCeleryNodesAndMarkersHaveQueues(t *testing.T) {
 		other.state.Set(path(queueRoutings, shop.Id), encode(&messages.QueueRouting{Uniform: want}))
 		w.equal("only placed slots", PlacedOnly(other.state, "worker-v1-a", []*messages.Object{shop})[shop.Id], want)
 	}
+
+	w.play("stop v1-a,v1-b; set module:'' app:''; app = python []") // clearing the code's settings has no effect
+	w.equal("another kind of app has a routing", w.shopConfiguration().Routing != nil, false)
 }

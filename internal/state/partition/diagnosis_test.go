@@ -13,10 +13,12 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/wait"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -145,6 +147,14 @@ func TestActivityOfEachSituation(t *testing.T) {
 			retryMany(f, 127)
 			f.send("A", "b")
 		}, &activity{Socket: "A", Retrying: 128, FailedAttempts: 128}},
+		"retry that has returned a workflow": {func(f fixture) {
+			f.fail("A", "a")
+			f.Do(&messages.RetryNow{Call: a})
+			f.Answer(f.lease()[0], messages.Outcome_OK, func(c *messages.Complete) {
+				c.Result = nil
+				c.Workflow, _ = proto.Marshal(WorkflowOf(f.T, "returned", `{"event": "signed"}`, "1"))
+			})
+		}, &activity{Socket: "A"}},
 		"loss after other retries": {func(f fixture) { failMany(f, 127); f.send("A", "a"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 128, FailedAttempts: 127, LostCall: a, Losses: 2}},
 		"loss that is not read":    {func(f fixture) { failMany(f, 128); f.send("A", "a"); loseNode(f, 1, 2) }, &activity{Socket: "A", Retrying: 129, FailedAttempts: 128}},
 		"child of a busy actor": {func(f fixture) {
@@ -498,6 +508,10 @@ func TestPinsCountOnlyTheirOwnStalledCalls(t *testing.T) {
 	for id, want := range map[string]int{"P": 0, "Q": 1} {
 		f.same("stalled calls of "+id, partition.QueryPins(f.State, &messages.PinsQuery{Processor: id, Stalled: true})[0].Stalled, want)
 	}
+	h := journal.MustLoad(f.State, f.Get("b").Seq)
+	h.Pin = "" // as in a call whose processor had no code to pin
+	h.Save(f.State)
+	f.same("stalled calls without a pin", partition.QueryPins(f.State, &messages.PinsQuery{Processor: "Q", Stalled: true})[0].Stalled, 0)
 }
 
 func TestOnlyRunningAttemptsOfTheCanaryHang(t *testing.T) {
@@ -535,4 +549,8 @@ func TestTicksAndCallsWithoutAPlaceOccupyNothing(t *testing.T) {
 	f.start("both", "holder")
 	page, _ := partition.Limits(f.State, &messages.ListLimitsRequest{Processor: "P"})
 	f.same("holders", page.Limits[0].Usage.Holders, []messages.CallID{ID("holder")})
+	f.send("both", "x")
+	wait.Block(f.State, ID("holder"), ID("dropped"))
+	why, _ := partition.Explain(f.State, ID("x"), f.Now)
+	f.same("the cause if the holder waits for an unknown call", why.Cause, partition.SharedLimit)
 }

@@ -222,6 +222,7 @@ func TestOnlyAListOfRootsSkipsTheRestOfABatch(t *testing.T) {
 	for q, want := range map[*request]string{
 		{Roots: true, Rows: 2}:                                         "[0 2 2]",
 		{Roots: true, Rows: 2, Ascend: true}:                           "[2 2 0 0]",
+		{Tracking: ID("chosen").String(), Socket: "ordered"}:           "[0]",
 		{NoSteps: true, Rows: 1000}:                                    "[1000 104]",
 		{Sight: &messages.Sight{Owner: "bob", Sockets: []string{"A"}}}: "[3]",
 		{Roots: true, Rows: 1000, Sight: &messages.Sight{Owner: "bob", Sockets: []string{"ordered"}}}: "[1000 100]",

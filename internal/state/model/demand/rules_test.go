@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
@@ -220,4 +221,21 @@ func TestTargetDoesNotRiseWhileAnotherMayUseItsQuota(t *testing.T) {
 	clear(n.silent)
 	n.run(2 * Interval)
 	n.wantTarget("p", 5)
+
+	n.backlogs["other"].Running, b.Runnable = 19, 12 // the other's calls still use half of this share
+	for _, d := range n.run(2 * Interval).Processors {
+		if d.Processor == "p" && (d.Target != 5 || d.Quota != "team") {
+			t.Errorf("while its share is in use, the demand is %v", d)
+		}
+	}
+}
+
+func TestConcurrencyIsMeasuredFromItsLevel(t *testing.T) {
+	n := &network{t: t, state: kv.NewMap()}
+	n.apply(&messages.Found{NetworkId: "net", Name: "net", Partitions: 1, Founder: &messages.NodeInfo{Id: "a", Name: "a", Boot: 1, Cpus: 1, FeatureLevel: messages.FeatureLevel}})
+	for _, level := range []uint32{messages.LevelConcurrency - 1, messages.LevelConcurrency} {
+		if n.apply(&messages.RaiseFeatureLevel{Level: level}); Read(n.state).knowsConcurrency != (level == messages.LevelConcurrency) {
+			t.Errorf("at level %d, the snapshot is wrong about the setting concurrency", level)
+		}
+	}
 }
