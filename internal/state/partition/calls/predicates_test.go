@@ -131,6 +131,7 @@ func TestEachObstacleAloneChangesItsDecisions(t *testing.T) {
 		"one lease is left":           {func(c candidate) { c.ctx.Leased = apply.MaxLeases - 1 }, ""},
 		"no lease is left":            {func(c candidate) { c.ctx.Leased = apply.MaxLeases }, "step"},
 		"deadline is due":             {func(c candidate) { c.ctx.Partition.WakeDeadlines = c.ctx.Now }, "step"},
+		"older level":                 {func(c candidate) { c.ctx.Partition.Level = messages.LevelDirectSteps - 1 }, "step"},
 		"socket is draining":          {func(c candidate) { c.k.Stage = socket.Draining }, "direct step full"},
 		"socket is forced to end":     {func(c candidate) { c.k.Stage = socket.Forced }, "direct step ordinary holder woken full"},
 		"processor is leaving":        {func(c candidate) { c.p.Leaving = true }, "load"},
@@ -205,17 +206,18 @@ func TestInconsistentStateStopsTheReplica(t *testing.T) {
 	}
 }
 
-// Slot 1 is idle, and slot 2 has the parent's coroutine and one call.
+// Slot 1 is idle, and slot 2 has the parent's coroutine.
 func TestStepLeavesTheBusySlotOfItsParentUnlessThatIsWide(t *testing.T) {
 	for _, c := range []struct {
-		kind messages.SlotKind
-		open bool
-		want uint32
-	}{{messages.SlotKind_SLOT_ORDINARY, true, 1}, {messages.SlotKind_SLOT_WIDE, true, 2}, {messages.SlotKind_SLOT_WIDE, false, 1}} {
+		kind   messages.SlotKind
+		leases int
+		open   bool
+		want   uint32
+	}{{messages.SlotKind_SLOT_ORDINARY, 0, true, 2}, {messages.SlotKind_SLOT_ORDINARY, 1, true, 1}, {messages.SlotKind_SLOT_WIDE, 1, true, 2}, {messages.SlotKind_SLOT_WIDE, 1, false, 1}} {
 		x := newCandidate()
 		own := x.p.Credits.Open()
-		x.p.Credits.Set(own, 1, c.open, false)
-		x.p.Credits.SetKind(own, c.kind, 1)
+		x.p.Credits.Set(own, c.leases, c.open, false)
+		x.p.Credits.SetKind(own, c.kind, c.leases)
 		if x.rec.Affinity = 2; stepSlot(x.ctx.Tx, x.p, x.rec, false) != c.want {
 			t.Errorf("wrong slot for %+v", c)
 		}

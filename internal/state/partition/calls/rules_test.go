@@ -214,7 +214,7 @@ func TestSharedLimitKeepsTheOtherRulesOfASocket(t *testing.T) {
 		{"only a slot for calls that run alone", "limit closed-node:a alone-node:b send", "state=QUEUED"},
 		{"call that runs alone", "alone limit closed-node:a alone-node:b send", "node=b"},
 		{"turn after the function became a task", "durable send limit task suspend:more", "state=RUNNING; limit="},
-		{"task that became a method", "pause send method limit resume", "actor=ada; limit=db"},
+		{"task that became a method", "pause scoped method limit resume", "actor=ada; subject=bob; limit=db"},
 	})
 }
 

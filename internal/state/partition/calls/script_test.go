@@ -220,11 +220,13 @@ func (s *script) act(action, argument string) {
 		s.Do(&messages.SetFeatureLevel{Level: uint32(n)})
 	case "wait":
 		s.Later(n * Second)
-	case "send", "draft": // the script continues with this call, which has a delay of n seconds
+	case "send", "draft", "scoped": // the script continues with this call, which has a delay of n seconds
 		e := EnqueueOf("A", "ada")
 		s.id, s.start = ID(fmt.Sprint(s.Index)), nil
 		if e.Id, e.Delay = s.id.Bytes(), 1000*n; action == "draft" {
 			e.Tags = []string{messages.DraftTag}
+		} else if action == "scoped" {
+			e.Tags = messages.SubjectTags("bob")
 		}
 		s.apply(e)
 	case "batch":
@@ -302,6 +304,6 @@ func (s *script) facts() map[string]any {
 		"tries": c.Tries, "crashes": c.Crashes, "lost": c.Lost, "commit": c.Commit, "node": c.Node, "tried nodes": c.UnpreparedOn,
 		"retrying": k.Retrying, "failed attempts": k.FailedAttempts, "canary": canary, "notices": len(s.notices), "notice": s.notices,
 		"again": s.start.GetAgain(), "runs ahead": s.start.GetRunAhead(), "spacings": spacings, "spacing IDs": len(ids),
-		"actor": s.start.GetActorId(), "misfit tag": c.MisfitTag, "reminders": s.Kept("A/r/"),
+		"actor": s.start.GetActorId(), "subject": s.start.GetSubject(), "misfit tag": c.MisfitTag, "reminders": s.Kept("A/r/"),
 	}
 }
