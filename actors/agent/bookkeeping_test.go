@@ -186,12 +186,17 @@ func TestNodeThatAwaitsItsCallsStopsOnlyWhenInterrupted(t *testing.T) {
 		old.Stop(t.Context())
 		config := old.config
 		config.AwaitCalls, config.TestClock = true, true
+		loads := 0
+		config.OnLoad = func() func(error) { loads++; return nil }
 		a, err := NewAgent(w.system, config)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if w.agents[lead1] = a; a.spacer != nil || old.spacer == nil {
 			t.Error("starts must be spaced unless the node has a test clock")
+		}
+		if a.config.OnLoad(); loads != 1 {
+			t.Error("the node's OnLoad is replaced")
 		}
 		if got := a.CPUs(); got != (CPUs{}) || a.SharedProcesses() != 0 {
 			t.Errorf("a new agent reports %+v", got)
