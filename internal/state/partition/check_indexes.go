@@ -66,7 +66,7 @@ func (c *check) matchActor(x actor.Index, name string, state []byte) (matched in
 	for _, valueType := range [...]string{messages.IndexDecimal, messages.IndexTime} {
 		expect(indexkey.EncodeValue(valueType, value), known && valueType == x.ValueType, settled && !x.Retyping)
 	}
-	expect(actor.Moved.Of(name).Value, !needed && actor.MovedTo(stored) != "", settled)
+	expect(actor.Moved.Of(name).Value, !needed && actor.MovedTo(stored) != "" && c.partition.Level >= messages.LevelIndexValues, settled)
 	expect(actor.Pending.Of(name).Value, !known, settled)
 	expect(actor.Stale.Of(name).Value, false, !loaded)
 	expect(actor.Loaded.Of(name).Value, needed && loaded, settled)

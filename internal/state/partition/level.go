@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
@@ -37,6 +38,9 @@ func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages
 	}
 	if before < messages.LevelCurrentLeases && c.Level >= messages.LevelCurrentLeases {
 		dropLeakedSnapshots(ctx)
+	}
+	if before < messages.LevelIndexValues && c.Level >= messages.LevelIndexValues {
+		calls.RescanIndexes(ctx)
 	}
 	return &messages.Reply{}, nil
 }

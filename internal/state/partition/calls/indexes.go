@@ -136,6 +136,26 @@ func redeclare(view kv.View, x *actor.Index, valueType string, l actor.Loader) {
 	}
 }
 
+// RescanIndexes starts a scan of each index, which continues to serve lookups. Below LevelIndexValues,
+// an edit or an import can store a moved value without giving the index its mark.
+func RescanIndexes(ctx *apply.Context) {
+	for _, scope := range actor.IndexedScopes(ctx.Tx) {
+		class, ok := actor.LoadClass(ctx.Tx, scope)
+		if !ok {
+			continue
+		}
+		indexes := class.Indexes(ctx.Tx)
+		for i := range indexes {
+			x := &indexes[i]
+			if !x.IsScanning() {
+				ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.BuildIndex, Target: timer.Seq(indexTarget(scope, x.Number))})
+			}
+			x.Rescanning, x.Restart = true, true
+		}
+		class.SaveIndexes(ctx.Tx, indexes)
+	}
+}
+
 // indexTarget identifies an index in a timer.
 func indexTarget(scope, number uint32) uint64 { return uint64(scope)<<32 | uint64(number) }
 

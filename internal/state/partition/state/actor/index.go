@@ -188,8 +188,13 @@ func IndexCensus(view kv.View) (entries map[uint32]int, scopes []uint32) {
 	for k := range view.Scan([]byte(IndexEntries), kv.PrefixEnd([]byte(IndexEntries))) {
 		entries[binary.BigEndian.Uint32(k[len(IndexEntries):])]++
 	}
+	return entries, IndexedScopes(view)
+}
+
+// IndexedScopes returns the scopes of the classes that have a list of indexes.
+func IndexedScopes(view kv.View) (scopes []uint32) {
 	for k := range view.Scan([]byte(indexLists), kv.PrefixEnd([]byte(indexLists))) {
 		scopes = append(scopes, binary.BigEndian.Uint32(k[len(indexLists):]))
 	}
-	return entries, scopes
+	return scopes
 }
