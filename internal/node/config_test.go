@@ -9,6 +9,7 @@ import (
 )
 
 func TestConfigThatCannotWorkIsRefused(t *testing.T) {
+	t.Setenv("XDG_DATA_HOME", t.TempDir()) // a network secret of the user would allow any address
 	for name, x := range map[string]struct {
 		config config.Config
 		says   string

@@ -21,15 +21,21 @@ type test struct {
 func (t *test) String() string { return t.Folder + "." + t.Name }
 
 // execute runs the test in its own network namespace, and returns its output and CPU time. It limits
-// the memory to 4 GiB, because a mutant can allocate in an endless loop.
+// the memory to 4 GiB, because a mutant can allocate in an endless loop. A mutant can also start a
+// node in the default data directory, so that is a temporary one.
 func (t *test) execute(timeout time.Duration, variable string) ([]byte, time.Duration, error) {
+	data, err := os.MkdirTemp("", "data")
+	if err != nil {
+		return nil, 0, err
+	}
+	defer os.RemoveAll(data)
 	namespaces := "-rn"
 	if os.Geteuid() == 0 {
 		namespaces = "-n"
 	}
 	c := exec.Command("unshare", namespaces, "sh", "-c", `ulimit -d 4194304; ip link set lo up && exec "$@"`, "sh",
 		t.Binary, "-test.short", "-test.failfast", "-test.timeout", timeout.String(), "-test.run", "^"+t.Name+"$")
-	c.Dir, c.Env = filepath.Join(*root, t.Folder), append(os.Environ(), variable)
+	c.Dir, c.Env = filepath.Join(*root, t.Folder), append(os.Environ(), "XDG_DATA_HOME="+data, variable)
 	c.WaitDelay = time.Second // a child of a test that timed out can keep the output open
 	out, err := c.CombinedOutput()
 	if c.ProcessState == nil {
