@@ -189,7 +189,7 @@ func TestBackupWithoutAWriterIsNeverCurrent(t *testing.T) {
 	withServers(t, 1, messages.FeatureLevel, func(a *virtualServer, _ []*virtualServer) {
 		b := &controller.ContinuousBackup{Self: a.Self, Model: a.Model, Router: a.router, Now: time.Now, Log: a.Log}
 		a.equal("status without a backup", b.LocalStatus() == nil, true)
-		key, err := age.GenerateX25519Identity()
+		key, err := age.GenerateX25519Identity() //nolint:staticcheck // age-keygen creates such keys
 		a.must(err)
 		settings := &messages.Network{BackupTo: "s3://bucket/prefix", BackupRecipients: []string{key.Recipient().String()}}
 		a.matches(b.Check(a.t.Context(), settings), "does not support S3$")

@@ -36,12 +36,12 @@ func (s *virtualServer) on(operation string, f func(ctx context.Context, n int64
 	return calls
 }
 
-// fail makes one operation fail, and all others succeed.
+// fail injects an error into one operation. All others succeed.
 func (s *virtualServer) fail(operation string) (calls *atomic.Int64) {
 	return s.on(operation, func(context.Context, int64) error { return failtest.Err })
 }
 
-// hang makes one operation wait until it is cancelled.
+// hang blocks one operation until it is cancelled.
 func (s *virtualServer) hang(operation string) {
 	s.on(operation, func(ctx context.Context, _ int64) error { <-ctx.Done(); return ctx.Err() })
 }
