@@ -7,8 +7,12 @@ import { resize } from "./visitor.js";
 
 declare const axe: typeof Axe; // a global of the page
 
-/** violationsOf runs axe in the page's theme. It then switches to the other theme, in which only colors differ. */
+/**
+ * violationsOf runs axe in the page's theme. It then switches to the other theme, in which only colors differ.
+ * It disables animations, because text has less contrast while it fades in.
+ */
 export async function violationsOf(page: Page): Promise<string[]> {
+  await page.emulateMedia({ reducedMotion: "reduce" });
   const [loaded, dark] = await page.evaluate(() => ["axe" in globalThis, matchMedia("(prefers-color-scheme: dark)").matches]);
   if (!loaded) await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
   const check = async (theme: string, options: Axe.RunOptions): Promise<string[]> => {

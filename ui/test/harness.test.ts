@@ -34,3 +34,19 @@ test("axe finds faults of one theme or width in elements that have passed before
   assert.deepEqual((await violationsOf(page)).map((text) => text.split(": <")[0]), ["dark: button-name", "dark: color-contrast", "light: link-in-text-block"]);
   await visitor.done(page);
 });
+
+test("axe checks a placeholder as it looks after it has faded in", async () => {
+  const page = await visitor.visitInNewProfile();
+  await page.route("**/assets/index-*.js", (route) => route.fulfill({ contentType: "text/javascript", body: "" })); // keep the page in its loading state
+  await page.goto(`${network.url}/ui/`);
+  const opacity = await page.locator(".coming").evaluate((placeholder) => {
+    for (const fade of placeholder.getAnimations()) {
+      fade.pause();
+      fade.currentTime = 200;
+    }
+    return Number(getComputedStyle(placeholder).opacity);
+  });
+  assert.ok(opacity > 0 && opacity < 0.5, `the opacity is ${opacity}`);
+  assert.deepEqual((await violationsOf(page)).filter((text) => text.includes("color-contrast")), []);
+  await visitor.done(page);
+});
