@@ -172,7 +172,8 @@ func (w *world) observe(words []string) any {
 	case "rate":
 		return w.get(messages.Kind_KIND_SOCKET, arg).GetSocket().Ratelimit
 	case "tick":
-		s := scheduleOf(w.state, w.get(messages.Kind_KIND_SOCKET, arg))
+		socket := w.get(messages.Kind_KIND_SOCKET, arg)
+		s := decodeAt(w.state, configuredKey(socket.Kind, socket.Id), new(messages.ConfigureSocket)).Schedule
 		return fmt.Sprint(s.GetInterval()/1e6, map[bool]string{true: " paused"}[s.GetSuspended()])
 	case "arriving":
 		return IsArrivingMethod(w.state, o, arg)

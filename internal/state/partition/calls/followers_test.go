@@ -100,3 +100,14 @@ func TestCacheReusesResultsOfTheSameCodeAndArguments(t *testing.T) {
 		t.Errorf("the call on new code is %s", state)
 	}
 }
+
+func TestRollbackDoesNotReuseAResultOfTheNewerCode(t *testing.T) {
+	w := keyedWorld(t, &messages.KeyRules{Cache: 10_000})
+	w.Send("A", "a")
+	w.Do(&messages.ConfigureProcessor{Processor: "P", Commit: "c2", Status: "running"})
+	w.Ok(w.One(Starts(w.Do(&messages.Grant{Session: "n/1", Slot: "s", Processor: "P", Commit: "c2", Window: 1, Node: "n"})), "a"))
+	w.Do(&messages.ConfigureProcessor{Processor: "P", Commit: "c1", Status: "running"})
+	same := EnqueueOf("A", "same")
+	same.Arguments = JSONArgs(`"a"`)
+	equal(t, "state", w.Do(same).Reply.GetEnqueued().State, IsQueued)
+}
