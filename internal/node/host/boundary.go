@@ -50,17 +50,15 @@ type Boundary struct {
 	WrapMachine func(messages.GroupID, raftstore.Machine) raftstore.Machine
 }
 
-// startCheck returns the check that a data directory must pass before its stores are opened for writing.
-func startCheck(p *Place, logs raftstore.Logs) func(state kv.View) error {
-	return func(state kv.View) error {
-		if plant.On(plant.StartUnchecked) {
-			return nil
-		}
-		if _, err := p.Directory.Met(); err != nil {
-			return err
-		}
-		return raftstore.Disk{Dir: p.Path, Logs: logs, State: state, Listed: p.Directory.Replicas()}.Check()
+// startCheck is the check that a data directory must pass before its stores are opened for writing.
+func startCheck(p *Place, logs raftstore.Logs, state kv.View) error {
+	if plant.On(plant.StartUnchecked) {
+		return nil
 	}
+	if _, err := p.Directory.Met(); err != nil {
+		return err
+	}
+	return raftstore.Disk{Dir: p.Path, Logs: logs, State: state, Listed: p.Directory.Replicas()}.Check()
 }
 
 // maxReserve is kept free on a disk for calls that have been accepted: for their

@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/internal/connectors/builtin"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/raftstore"
@@ -40,15 +41,15 @@ func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
 		logs = boltlog.Logs{}
 	}
 	dir := filepath.Join(p.Path, "state")
-	if err := pebblekv.Inspect(dir, startCheck(p, logs)); err != nil {
+	if err := pebblekv.Inspect(dir, func(state kv.View) error { return startCheck(p, logs, state) }); err != nil {
 		return Boundary{}, err
 	}
-	kv, err := pebblekv.OpenWithAbort(dir, logger, abort)
+	store, err := pebblekv.OpenWithAbort(dir, logger, abort)
 	if err != nil {
 		return Boundary{}, err
 	}
-	kv.ExpectMisses(partition.IDIndexes()...)
-	kv.ExpectTombstones(partition.ActorIndexes)
+	store.ExpectMisses(partition.IDIndexes()...)
+	store.ExpectTombstones(partition.ActorIndexes)
 	var network peer.Network = peer.TCP{}
 	if c.TestClock {
 		network = noPeers{network}
@@ -58,8 +59,8 @@ func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
 		Network:     network,
 		Listen:      func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
 		Conns:       connections(),
-		KV:          kv,
-		Format:      kv.FollowLevel,
+		KV:          store,
+		Format:      store.FollowLevel,
 		Logs:        logs,
 		Now:         time.Now,
 		SQL:         sqlite.Select,

@@ -27,7 +27,7 @@ func Open(c config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
 	}
 	state := kv.Snapshot()
 	defer state.Close()
-	if err := startCheck(p, twin.Logs{})(state); err != nil {
+	if err := startCheck(p, twin.Logs{}, state); err != nil {
 		return Boundary{}, errors.Join(err, kv.Close())
 	}
 	network := twin.Network{}
