@@ -175,7 +175,7 @@ const voteTransferTimeout = 30 * time.Second
 func awaitVotes(ctx context.Context, c *cli.CLI, network *client.Client, node string) (info *messages.NetworkInfo, err error) {
 	for until, told := time.Now().Add(voteTransferTimeout), false; ; told = true {
 		info, err = network.Network(ctx)
-		if err != nil || !canGiveVotes(info, node) && !catchesUp(info, node) || time.Now().After(until) {
+		if err != nil || !isTransferring(info, node) || time.Now().After(until) {
 			return info, err
 		}
 		if !told {
@@ -187,6 +187,11 @@ func awaitVotes(ctx context.Context, c *cli.CLI, network *client.Client, node st
 	}
 }
 
+// isTransferring reports whether it is too early to say if a drained node can be stopped.
+func isTransferring(info *messages.NetworkInfo, node string) bool {
+	return canGiveVotes(info, node) || catchesUp(info, node) || isHandingOver(info, node)
+}
+
 // catchesUp reports whether a node is needed for quorum while a live replica lags. A new leader briefly
 // sees all replicas as lagging.
 func catchesUp(info *messages.NetworkInfo, node string) bool {
@@ -194,6 +199,20 @@ func catchesUp(info *messages.NetworkInfo, node string) bool {
 		return n.Status == "up" && slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool {
 			return slices.Contains(g.Lagging, n.Name)
 		})
+	})
+}
+
+// isHandingOver reports whether a node is needed for quorum only until a transfer completes. A group
+// briefly has no leader, and then an even number of voters until its new leader demotes the node.
+func isHandingOver(info *messages.NetworkInfo, node string) bool {
+	servers := view.Servers(info)
+	allUp := !slices.ContainsFunc(servers, func(n *messages.Object) bool { return n.Status != "up" })
+	hasSuccessor := slices.ContainsFunc(servers, func(n *messages.Object) bool { return n.Name != node && n.Enabled })
+	if !allUp || !hasSuccessor || !isNeeded(info, node) || info.FeatureLevel < messages.LevelSchedulers {
+		return false
+	}
+	return slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool {
+		return g.Problem != "" || len(g.Voters)%2 == 0 && slices.Contains(g.Voters, node)
 	})
 }
 

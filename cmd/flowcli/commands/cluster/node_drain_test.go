@@ -29,6 +29,37 @@ func TestDrainReportsWhetherNodeCanStop(t *testing.T) {
 	}
 }
 
+func TestDrainWaitsOnlyWhileVotesMove(t *testing.T) {
+	server := func(name, status string, enabled bool) *messages.Object {
+		return &messages.Object{Name: name, Status: status, Enabled: enabled, Spec: &messages.Object_Node{Node: &messages.Node{FeatureLevel: messages.FeatureLevel}}}
+	}
+	old, both := []string{"old"}, []string{"old", "new"}
+	up := server("new", "up", true)
+	for name, test := range map[string]struct {
+		other *messages.Object
+		group *messages.GroupInfo
+		want  bool
+	}{
+		"before the promotion":    {up, &messages.GroupInfo{Leader: "old", Voters: old, Nonvoters: both[1:]}, true},
+		"after the promotion":     {up, &messages.GroupInfo{Leader: "old", Voters: both}, true},
+		"during the election":     {up, &messages.GroupInfo{Problem: "no leader", Voters: both[1:]}, true},
+		"before the demotion":     {up, &messages.GroupInfo{Leader: "new", Voters: both}, true},
+		"after the demotion":      {up, &messages.GroupInfo{Leader: "new", Voters: both[1:], Nonvoters: old}, false},
+		"without another replica": {up, &messages.GroupInfo{Leader: "old", Voters: old}, false},
+		"the other is down":       {server("new", "down", true), &messages.GroupInfo{Problem: "no quorum", Voters: both}, false},
+		"the other is drained":    {server("new", "up", false), &messages.GroupInfo{Leader: "new", Voters: both}, false},
+	} {
+		info := &messages.NetworkInfo{
+			FeatureLevel: messages.FeatureLevel,
+			Nodes:        []*messages.Object{server("old", "up", false), test.other},
+			Groups:       []*messages.GroupInfo{test.group},
+		}
+		if got := isTransferring(info, "old"); got != test.want {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
 func TestDrainDoesNotReleaseANodeThatBlobsNeed(t *testing.T) {
 	var out strings.Builder
 	info := &messages.NetworkInfo{Nodes: make([]*messages.Object, 3), LossesTolerated: 1}
