@@ -7,13 +7,6 @@ export CGO_ENABLED = 0
 # The OTLP exporter imports gRPC. Without gRPC's debug pages, the node is 13 MB smaller.
 # The linker discards debug information, so the compiler need not write it.
 FLAGS = -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false
-# These packages compile faster without inlining. They run rarely, or for much less time than the
-# network request or log entry that they serve.
-NOT_INLINED = github.com/elasticcode/flow/cmd/flowcli github.com/elasticcode/flow/messages/messagesconnect \
-  cel.dev github.com/antlr4-go github.com/aws github.com/gogo github.com/jackc github.com/miekg \
-  github.com/modelcontextprotocol github.com/ProtonMail github.com/twmb github.com/wneessen \
-  go.opentelemetry.io google.golang.org/grpc
-FLAGS += $(foreach prefix,$(NOT_INLINED),'-gcflags=$(prefix)/...=-dwarf=false -l')
 # A nested make inherits the flags.
 export GOFLAGS := $(strip $(subst $(FLAGS),,$(shell $(GO) env GOFLAGS)) $(FLAGS))
 # The compiler and linker take about a fifth less time when they collect garbage less often.
