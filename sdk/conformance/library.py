@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from driver import HERE, WAIT, Project, until
+
 from elasticcode import Socket, testing
 from elasticcode._testing._node import _free_ports
 from elasticcode._transport import _client

@@ -22,6 +22,7 @@ sys.path.insert(0, str(ROOT / "sdk/python"))
 os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
 
 from driver import LANGUAGES, WAIT, until  # noqa: E402
+
 from elasticcode import Result, Socket, testing  # noqa: E402
 from elasticcode._testing import _node  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402

@@ -21,6 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python/tests"))
 
 from deployment import BIN  # noqa: E402
 from driver import HERE, WAIT  # noqa: E402
+
 from elasticcode import NotFound, Result, Socket, testing, upload  # noqa: E402
 from elasticcode._background import _mux  # noqa: E402
 from elasticcode._transport import _client, _encoding, _transfer  # noqa: E402

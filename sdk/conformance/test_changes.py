@@ -16,6 +16,7 @@ from deployment import start_node  # noqa: E402
 # isort: split
 from changes.releases import APPS, External, Git, ask  # noqa: E402
 from changes.trial import Trial, waiting_socket  # noqa: E402
+
 from elasticcode import FlowError, Socket  # noqa: E402
 
 DEPLOYMENTS = {"git": Git, "external": External}

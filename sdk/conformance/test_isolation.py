@@ -17,6 +17,7 @@ from sharing import MARKER, App, Barrier, anonymize, compare, deployed, differen
 
 # isort: split
 from driver import HERE, WAIT, until
+
 from elasticcode import NotFound, Result, Socket, run_tags
 from elasticcode._transport import _client
 

@@ -18,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python/tests"))
 
 from deployment import start_node  # noqa: E402
 from driver import HERE, LANGUAGES, WAIT  # noqa: E402
+
 from elasticcode import Socket, run_tags  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from driver import until
+
 from elasticcode import testing
 from elasticcode._testing._node import _free_ports, _program, _stop
 from elasticcode._transport import _client

@@ -7,6 +7,7 @@ import json
 from typing import Any
 
 from driver import WAIT, until
+
 from elasticcode import FlowError, Result, Socket
 
 from .releases import ask

@@ -17,6 +17,7 @@ from sharing import MARKER, ROOT, Barrier, deployed, results  # noqa: E402
 
 # isort: split
 from driver import WAIT, until  # noqa: E402
+
 from elasticcode import Result, Socket  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 

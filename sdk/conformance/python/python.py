@@ -8,8 +8,28 @@ from datetime import date
 from pathlib import Path
 from typing import Any
 
-from elasticcode import Event, Limit, Refused, RemoteError, Result, Snooze, Socket, StoredMap, TimeLimit
-from elasticcode import actor, continue_as_new, durable, event, patched, readonly, run_tags, sleep, step, task, this_call
+from elasticcode import (
+    Event,
+    Limit,
+    Refused,
+    RemoteError,
+    Result,
+    Snooze,
+    Socket,
+    StoredMap,
+    TimeLimit,
+    actor,
+    continue_as_new,
+    durable,
+    event,
+    patched,
+    readonly,
+    run_tags,
+    sleep,
+    step,
+    task,
+    this_call,
+)
 
 RELEASE = Path(__file__).with_name("release.txt").read_text()
 AMOUNT = Event("amount", int, returns=int)
@@ -534,7 +554,7 @@ async def set_tags_durably(of_steps: list[Any]) -> Any:
     call = this_call()
     call.set_tags(stage="started")
     for changes in of_steps:
-        await step("tag", lambda: call.set_tags(changes))
+        await step("tag", lambda: call.set_tags(changes))  # noqa: B023 (the step completes before the loop continues)
     await event("go")
     return call.tags
 

@@ -13,8 +13,9 @@ from contextvars import ContextVar
 from functools import partial
 from pathlib import Path
 
-import elasticcode
 from carriers import Tasks, Threads
+
+import elasticcode
 from elasticcode import StoredMap, actor, around_call, durable, on_start, readonly, step, task, this_call
 
 STARTED, HOOKED = ContextVar("started", default=False), ContextVar("hooked", default=None)
