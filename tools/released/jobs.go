@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
 	"strings"
 )
@@ -34,25 +32,23 @@ var scripts = map[string]string{
 		PATH=$PATH:$TREE/bin/env/programs/bin FLOW_TEST_FRAMEWORKS=1 "$TREE/bin/env/$env/bin/python3" -m unittest -v "$(basename "$1" .py)"`,
 }
 
+// listPrograms prints the release's Go tests and Python modules. It reads them from git, because CI
+// lists its jobs before it decides whether to build the release.
+const listPrograms = `
+	cd "$(git rev-parse --show-toplevel)"
+	release=$(cat sim/chaos/testdata/releases/LATEST)
+	git grep -hoE '^func Test\w+' "$release" -- ':(glob)sim/features/*_test.go' | grep -E '` + manualTests + `' | sed 's|^func |go/|'
+	git ls-tree -r --name-only "$release:sdk/python/tests" | grep -E '^([^/]+/)?test_[^/]*\.py$' | grep -v ^agent_tests/ | sed 's|^|python/|'`
+
 // allJobs returns the names of the jobs, as CLIENT/KIND/NAME.
 func allJobs() ([]string, error) {
 	programs := []string{"pytest/sdk/python/tests/agent_tests", "pytest/examples/chat", "pytest/examples/prices", "pytest/examples/support",
 		"module/examples/orders", "typescript/browser.mjs", "typescript/client.cjs"}
-	tests, err := exec.Command(trees+"/old/bin/features.test", "-test.list", manualTests).Output()
+	listing, err := exec.Command("bash", "-euo", "pipefail", "-c", listPrograms).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("list the release's tests: %w", err)
+		return nil, fmt.Errorf("list the release's tests, which needs git's full history: %w\n%s", err, listing)
 	}
-	for name := range strings.FieldsSeq(string(tests)) {
-		programs = append(programs, "go/"+name)
-	}
-	for _, pattern := range []string{"*/test_*.py", "test_*.py"} {
-		files, _ := fs.Glob(os.DirFS(trees+"/old/sdk/python/tests"), pattern) // the pattern is valid
-		for _, file := range files {
-			if !strings.HasPrefix(file, "agent_tests/") {
-				programs = append(programs, "python/"+file)
-			}
-		}
-	}
+	programs = append(programs, strings.Fields(string(listing))...)
 	var jobs []string
 	for _, program := range programs {
 		jobs = append(jobs, "old/"+program, "new/"+program)
