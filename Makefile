@@ -1,14 +1,9 @@
 # Run `make` without arguments to list the targets.
 
 GO      ?= go
-# Without cgo, the binaries need no C library and the build needs no C compiler.
-export CGO_ENABLED = 0
-# With -trimpath, all clones share the same entries in Go's build cache.
-# The OTLP exporter imports gRPC. Without gRPC's debug pages, the node is 13 MB smaller.
-# The linker discards debug information, so the compiler need not write it.
-FLAGS = -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false
-# A nested make inherits the flags.
-export GOFLAGS := $(strip $(subst $(FLAGS),,$(shell $(GO) env GOFLAGS)) $(FLAGS))
+# tools/go has the settings of the build. Everything that make starts inherits them.
+export CGO_ENABLED := $(shell GO='$(GO)' sh tools/go env CGO_ENABLED)
+export GOFLAGS := $(shell GO='$(GO)' sh tools/go env GOFLAGS)
 # The compiler and linker take about a fifth less time when they collect garbage less often.
 COMPILE  = GOGC=400 $(GO)
 BUILD    = GOGC=400 python3 tools/progress.py $(GO) build -v
@@ -17,7 +12,7 @@ LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
 # With -short, tests skip their larger sizes, extra seeds and long drills.
 SHORT  = $(if $(filter long,$(MAKECMDGOALS)),,-short)
-STAGES = $(GO) build -C tools -o ../bin/ ./stages && exec bin/stages $(SHORT) -only '$(value ONLY)'
+STAGES = $(GO) build -C tools -o ../bin/ ./stages && exec bin/stages $(SHORT) $(CI_FLAGS) -only '$(value ONLY)'
 
 .PHONY: help build install demo test check long test-root stages lint sim generate ui docs bench wheel dist clean
 .PHONY: suites packages sim-mutations chaos failover fuzz ui-pictures image image-test release-data
@@ -54,7 +49,7 @@ demo: programs ## run calls on three nodes and kill one halfway through
 	$(GO) run ./sim/chaos/demo
 
 test: ## run the core's unit tests, and one journey through each main feature
-check: ## run the rest of CI: other unit tests, drills, browsers, outside servers, linters and the simulator
+check: ## run the other tests: more unit tests, drills, browsers, outside servers, linters and the simulator
 long: ## run test and check with every size, seed and drill; use it before a release
 sim: ## replay the saved runs of the deterministic simulator
 
@@ -62,7 +57,8 @@ sim: ## replay the saved runs of the deterministic simulator
 SUITES = test check long test-root sim
 $(SUITES): suites
 	@:
-suites: programs
+# The first build prints its progress, except in CI, where a stage measures it.
+suites: $(if $(CI_FLAGS),,programs)
 	@$(STAGES) $(filter $(SUITES),$(MAKECMDGOALS))
 
 stages: ## list the stages of the tests; `make STAGE [ONLY=REGEXP]` runs one

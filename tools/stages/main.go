@@ -4,10 +4,12 @@
 //	stages unit e2e        # some stages
 //	stages list
 //
-// table.go lists the stages, and setup.go what they need. All stages run even if one fails.
+// table.go lists the stages, and setup.go what they need. All stages run even if one fails. In CI,
+// budget.go decides which jobs run.
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -30,6 +32,11 @@ var (
 	only  = flag.String("only", "", "regular expression for the jobs to run, in stages that have several")
 	// Some jobs wait for timeouts, so there are more slots than CPUs.
 	slots = flag.Int("jobs", runtime.GOMAXPROCS(0)+2, "number of jobs that run concurrently")
+
+	// .ci/run passes these flags.
+	ciStart = flag.Int64("ci-start", 0, "run within the budget of a CI run that started at this Unix time")
+	reserve = flag.Duration("reserve", 0, "the part of that budget to leave for a later command")
+	verify  = flag.Bool("verify", false, "run every job that has not passed on this commit")
 )
 
 func main() {
@@ -73,9 +80,19 @@ func run(names []string) error {
 		sh.timeout = 45 * time.Minute
 	}
 	began := time.Now()
-	results := (&scheduler{executor: sh, slots: max(*slots, 1), filter: filter, out: os.Stdout}).run(ctx, plan)
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	jobs, err := listJobs(ctx, plan, names, filter)
+	if err != nil {
+		return err
+	}
+	s := scheduler{executor: sh, policy: everything{}, slots: max(*slots, 1), out: os.Stdout}
+	var results []result
+	if *ciStart != 0 || *verify {
+		results, err = runInCI(ctx, s, plan, jobs, filepath.Join(cache, recordFile))
+	} else {
+		results, _ = s.run(ctx, plan, aloneLast(jobs))
+	}
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+		return err
 	}
 	wall, base := time.Since(began), filepath.Join(sh.bin, "logs", names[0])
 	text := details(results, omitted(stages, plan, names), wall)
@@ -84,6 +101,28 @@ func run(names []string) error {
 	}
 	saved := errors.Join(os.WriteFile(base+".tsv", timesOf(results), 0o644), os.WriteFile(base+".txt", text, 0o644))
 	return errors.Join(report(os.Stdout, results, base+".txt", wall), saved)
+}
+
+// runInCI runs the jobs that the budget and the machine's record select, and updates that record.
+func runInCI(ctx context.Context, s scheduler, plan []stage, jobs []job, file string) ([]result, error) {
+	commit, err := cleanCommit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if *verify && commit == "" {
+		return nil, errors.New("cannot verify a checkout with uncommitted changes")
+	}
+	if err := addFingerprints(ctx, jobs); err != nil {
+		return nil, err
+	}
+	history, err := loadRecord(file)
+	if err != nil {
+		return nil, err
+	}
+	b := &budget{record: history, commit: commit, start: time.Unix(*ciStart, 0), reserve: *reserve, verify: *verify}
+	results, deferred := b.run(ctx, s, plan, jobs)
+	printDeferred(s.out, deferred)
+	return results, b.saveErr
 }
 
 // setVariables sets the environment variables that all scripts share.

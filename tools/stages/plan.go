@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A suite is a make target that runs several stages.
@@ -28,12 +29,26 @@ type stage struct {
 	script      string
 
 	// each prints a list of items. The script runs as a separate job for each, with the item in $1.
+	// It runs before any stage, so it cannot use what they build.
 	each string
 	// heavy marks a stage that uses all CPUs. One such job runs at a time, so nothing compiles twice.
 	heavy bool
 	// key marks a stage that installs an environment, and prints what its content depends on. The
 	// script fills the directory $1. See shell.install.
 	key string
+
+	// Only CI uses the remaining fields. See budget.
+
+	// fixed marks a stage that CI never defers. That also holds for every stage of the suite test.
+	fixed bool
+	// files has the git pathspecs of a job's own files, as bash words that can use $1.
+	files string
+	// usual estimates a job's duration with empty caches, until the machine has measured it.
+	usual time.Duration
+	// configuration marks a stage that compiles the whole program again, with other flags or sources.
+	configuration bool
+	// retry marks a stage that depends on outside programs. CI runs its failed jobs once more.
+	retry bool
 }
 
 func (s stage) selectedBy(name string) bool {
@@ -61,6 +76,20 @@ func planOf(table []stage, names []string) ([]stage, error) {
 	}
 	slices.Reverse(plan)
 	return plan, nil
+}
+
+// setupOf returns the stages of a plan that must pass before a stage, directly or not.
+func setupOf(plan []stage, s stage) []stage {
+	var setup []stage
+	needed := slices.Clone(s.after)
+	for _, earlier := range slices.Backward(plan) {
+		if slices.Contains(needed, earlier.name) {
+			needed = append(needed, earlier.after...)
+			setup = append(setup, earlier)
+		}
+	}
+	slices.Reverse(setup)
+	return setup
 }
 
 // omitted returns the stages that a run of a suite leaves to other suites.

@@ -48,3 +48,28 @@ func TestAllMissingProgramsAreNamed(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestEveryStageThatCICanDeferHasItsOwnFiles(t *testing.T) {
+	for _, s := range stages {
+		if deferrable := s.suite == testRoot || s.suite == check && !s.fixed; deferrable && s.files == "" {
+			t.Errorf("stage %s has no files", s.name)
+		}
+	}
+}
+
+func TestOnlyStagesWithBrowsersOrBrokersAreRepeated(t *testing.T) {
+	for _, s := range slices.Concat(setup, stages) {
+		outside := slices.Contains(s.after, "browser") || s.name == "brokers" || s.name == "celery-redis"
+		if s.retry && !outside {
+			t.Errorf("a second run of %s could hide a bug in Flow", s.name)
+		}
+	}
+}
+
+func TestNoStageRunsAtALowPriority(t *testing.T) {
+	for _, s := range slices.Concat(setup, stages) {
+		if s.heavy && strings.Contains(s.script, "nice ") {
+			t.Errorf("%s would delay every other heavy stage", s.name)
+		}
+	}
+}

@@ -35,6 +35,11 @@ func report(out io.Writer, results []result, file string, wall time.Duration) er
 		cpu, skipped = cpu+r.cpu, skipped+len(r.skips)
 	}
 	fmt.Fprintf(out, "\nTime: %.0f s, and %.0f s of CPU time\nSkipped tests: %d\nTimes and the reasons for skips: %s\n", wall.Seconds(), cpu.Seconds(), skipped, file)
+	for _, r := range results {
+		if r.flaky != nil {
+			fmt.Fprintf(out, "\nFLAKY  %s passed only on its second run, which is a bug. The first run failed with %v:\n%s\n", r.job, r.flaky.err, r.flaky.failures)
+		}
+	}
 	var failed []string
 	for _, r := range results {
 		if r.err != nil {
@@ -67,8 +72,12 @@ func printRow(out io.Writer, cpu, wall time.Duration, name string) {
 // printStages prints the sums of each stage's jobs.
 func printStages(out io.Writer, results []result, elapsed time.Duration) {
 	cpu, wall := map[string]time.Duration{}, map[string]time.Duration{}
-	var total time.Duration
+	var total, fixed, fixedEnd time.Duration
 	for _, r := range results {
+		if r.fixed {
+			fixed += r.cpu
+			fixedEnd = max(fixedEnd, r.ended)
+		}
 		cpu[r.stage.name] += r.cpu
 		wall[r.stage.name] += r.wall
 		total += r.cpu
@@ -77,21 +86,22 @@ func printStages(out io.Writer, results []result, elapsed time.Duration) {
 	for _, name := range slices.SortedFunc(maps.Keys(cpu), func(a, b string) int { return cmp.Compare(cpu[b], cpu[a]) }) {
 		printRow(out, cpu[name], wall[name], name)
 	}
+	if fixed > 0 {
+		printRow(out, fixed, fixedEnd, "the fixed part")
+	}
 	printRow(out, total, elapsed, "the whole run")
 }
 
 func printSlowest(out io.Writer, results []result) {
-	var jobs []result
+	jobs := slices.Clone(results)
 	var tests []timing
 	for _, r := range results {
-		if r.item != "" {
-			jobs = append(jobs, r)
-		} else {
+		if r.item == "" {
 			tests = append(tests, r.timings...)
 		}
 	}
 	if len(jobs)+len(tests) > 0 {
-		fmt.Fprintln(out, "\n  CPU s  wall s  slowest tests")
+		fmt.Fprintln(out, "\n  CPU s  wall s  largest jobs and slowest tests")
 	}
 	slices.SortFunc(jobs, func(a, b result) int { return cmp.Compare(b.cpu, a.cpu) })
 	for _, r := range jobs[:min(len(jobs), slowestShown)] {
@@ -130,6 +140,18 @@ func printSkips(out io.Writer, results []result, omitted []stage) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(bySuite)) {
 		fmt.Fprintf(out, "  the stages of `make %s`\n      %s\n", name, strings.Join(bySuite[name], ", "))
+	}
+}
+
+// printDeferred prints the jobs that a run has left for later runs, by stage.
+func printDeferred(out io.Writer, deferred []job) {
+	fmt.Fprintf(out, "\nDeferred jobs: %d\n", len(deferred))
+	items := map[string][]string{}
+	for _, j := range deferred {
+		items[j.stage.name] = append(items[j.stage.name], j.item)
+	}
+	for _, name := range slices.Sorted(maps.Keys(items)) {
+		fmt.Fprintf(out, "  %s\n", strings.TrimSpace(name+" "+strings.Join(items[name], " ")))
 	}
 }
 

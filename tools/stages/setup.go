@@ -1,5 +1,7 @@
 package main
 
+import "time"
+
 // requirements lists the packages of bin/env/python.
 const requirements = `tools/stages/requirements.txt sdk/python/tests/agent_tests/requirements.txt examples/*/requirements-dev.txt`
 
@@ -13,12 +15,14 @@ const newVenv = `
 		fi
 		bin/env/basic/bin/uv pip install -q --compile-bytecode --python "$1"`
 
-// setup lists the stages that build or install what other stages need. Heavy jobs start in this order.
+// setup lists the stages that build or install what other stages need.
 var setup = []stage{
 	// The tests start hundreds of programs that import the Python package but do not cache its bytecode.
 	{name: "binaries", heavy: true, script: `make -s programs; python3 -m compileall -q sdk/python/elasticcode`},
-	{name: "e2e-build", heavy: true, after: []string{"binaries"},
-		script: `GOGC=400 ` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/chaos ./sim/features`},
+	// The comparison shows that e2eTests, which reads the source, misses no test.
+	{name: "e2e-build", heavy: true, after: []string{"binaries"}, script: `
+		GOGC=400 ` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/chaos ./sim/features
+		diff <(` + e2eTests + `) <(for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done)`},
 
 	// Celery has its own environment, because it imports Django and pydantic if it finds them.
 	{name: "basic-env", key: interpreter, script: `
@@ -41,7 +45,7 @@ var setup = []stage{
 		script: `cd ui; rm -rf node_modules/.test; npx tsc -p test`},
 
 	// The release's tests wait for their own feature level, which a newer node exceeds.
-	{name: "release-env", heavy: true, after: []string{"binaries"}, key: `cat sim/chaos/testdata/releases/LATEST; go version`, script: `
+	{name: "release-env", heavy: true, configuration: true, usual: 8 * time.Minute, after: []string{"binaries"}, key: `cat sim/chaos/testdata/releases/LATEST; go version`, script: `
 		release=$(cat sim/chaos/testdata/releases/LATEST)
 		git cat-file -e "$release^{commit}" || { echo 'this needs the full history: run git fetch --unshallow'; exit 1; }
 		mkdir "$1"; git archive "$release" | tar -xC "$1"; cd "$1"
@@ -52,9 +56,9 @@ var setup = []stage{
 	{name: "released-build", after: []string{"release-env", "basic-env", "python-env", "npm"},
 		script: `go build -C tools -o ../bin/ ./released; bash tools/released/trees.sh`},
 
-	{name: "wasm", heavy: true, script: `nice -n 5 make -s bin/sim bin/node.wasm`},
-	{name: "race-build", heavy: true, programs: []string{"gcc|clang"},
-		script: raceFlags + `GOGC=400 nice -n 5 go list -test -deps -export ` + raced + ` >/dev/null`},
+	{name: "wasm", heavy: true, configuration: true, usual: 8 * time.Minute, script: `make -s bin/sim bin/node.wasm`},
+	{name: "race-build", heavy: true, configuration: true, usual: 10 * time.Minute, programs: []string{"gcc|clang"},
+		script: raceFlags + `GOGC=400 go list -test -deps -export ` + raced + ` >/dev/null`},
 }
 
 // missingServers prints the conda packages of the servers that the system does not have.

@@ -28,17 +28,12 @@ func bash(ctx context.Context, script, argument string) *exec.Cmd {
 	return c
 }
 
-func outputOf(ctx context.Context, script string) (string, error) {
-	out, err := bash(ctx, script, "").Output()
+func outputOf(ctx context.Context, script, argument string) (string, error) {
+	out, err := bash(ctx, script, argument).Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w\n%s", script, err, exit.Stderr)
 	}
 	return string(out), err
-}
-
-func (shell) list(ctx context.Context, s stage) ([]string, error) {
-	out, err := outputOf(ctx, s.each)
-	return strings.Fields(out), err
 }
 
 func (s shell) execute(ctx context.Context, j job) result {
@@ -48,7 +43,11 @@ func (s shell) execute(ctx context.Context, j job) result {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
-	r := result{job: j, log: filepath.Join(s.bin, "logs", strings.NewReplacer("/", "-", " ", "/").Replace(j.String())+".log")}
+	name := strings.NewReplacer("/", "-", " ", "/").Replace(j.String())
+	if j.repeat {
+		name += ".repeat"
+	}
+	r := result{job: j, log: filepath.Join(s.bin, "logs", name+".log")}
 	if r.err = os.MkdirAll(filepath.Dir(r.log), 0o755); r.err != nil {
 		return r
 	}
@@ -75,7 +74,7 @@ func (r *result) runScript(ctx context.Context, argument string) error {
 	if c.ProcessState != nil {
 		r.cpu = c.ProcessState.UserTime() + c.ProcessState.SystemTime()
 	}
-	if ctx.Err() != nil {
+	if failure != nil && ctx.Err() != nil {
 		failure = context.Cause(ctx)
 	}
 	output, err := os.ReadFile(r.log)
@@ -86,7 +85,7 @@ func (r *result) runScript(ctx context.Context, argument string) error {
 // install links bin/env/NAME to the environment of the stage NAME-env. All clones share the
 // environments, so it calls fill only if none has the stage's script and key.
 func (s shell) install(ctx context.Context, st stage, fill func(dir string) error) error {
-	key, err := outputOf(ctx, st.key)
+	key, err := outputOf(ctx, st.key, "")
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package main
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // These regular expressions divide the Go packages, the end-to-end tests and the Python modules among the stages.
 // A new end-to-end test runs in `make check`, and a new Python module in `make test`.
@@ -9,7 +12,8 @@ const (
 	journeys = `/Test(KillsLoseNothing|AcceptanceRows|FlowRows|BackupAndRestore|FilesPassThroughTheCLI|DeadLettersOneByOne|` +
 		`CheckoutOfAnApp.*|AppHasCanaries.*|Sources|EveryKindOfFunction.*|AnOAuthConnection.*|AProcessorWithAPathIsServed|` +
 		`FunctionsHaveAnAccount|NamedSchedules.*|WorkflowResultsMatchGoldenFile|ReaderResumes.*|WaitingConversations.*)$`
-	withBrokers = `/TestReal[A-Z]`
+	releasedData = `/Test(ReleasedData|DataOfARelease)`
+	withBrokers  = `/TestReal[A-Z]`
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
 	// These test large inputs or many cases, and take several times as long with the race detector.
@@ -24,7 +28,8 @@ const (
 	frameworkPython = `^test_(frameworks|anyio)$`
 )
 
-// stages lists the tests. Jobs start in this order, so the long ones come first.
+// stages lists the tests. Unless CI has a reason for another order, jobs start in this one, so the
+// long ones come first.
 var stages = []stage{
 	{name: "unit", suite: test, about: "the unit tests of actors, cluster, messages, raftstore and internal/state", heavy: true, after: []string{"binaries"},
 		script: unitTests(matching(goPackages, core))},
@@ -38,87 +43,119 @@ var stages = []stage{
 	{name: "tooling", suite: test, about: "the programs in tools/",
 		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
 
-	{name: "unit-rest", suite: check, about: "the other Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
+	{name: "unit-rest", suite: check, fixed: true, about: "the other Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
 		script: unitTests(except(goPackages, core+"|/repotest$"))},
+	{name: "released-data", suite: check, fixed: true, about: "the data directories of earlier releases", after: []string{"e2e-build"},
+		each: matching(e2eTests, releasedData), script: e2eTest},
 	{name: "sim", suite: check, about: "the simulator's saved runs", heavy: true, after: []string{"binaries", "wasm"},
+		files: `sim/*.go sim/{corpus,guest,standin,workloads}`, usual: 4 * time.Minute,
 		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace -run "^($(` + simTests + `))\$" ./sim`},
 	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
 	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
 	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
+		files: `actors client cluster raftstore internal/{api,worker}`, usual: 6 * time.Minute,
 		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ${SHORT:+-skip '` + slowUnderRace + `'} ` + raced},
 	// Go's test cache cannot see that these tests start a node.
-	{name: "go-sdk", suite: check, about: "the Go SDK and its example project, against a node", after: []string{"binaries"},
+	{name: "go-sdk", suite: check, fixed: true, about: "the Go SDK and its example project, against a node", after: []string{"binaries"},
 		each: goModules, script: goModuleTest},
 	{name: "go-sdk-race", suite: check, about: "the Go SDK with the race detector", after: []string{"binaries", "race-build"},
-		each: goModules, script: raceFlags + goModuleTest},
-	{name: "flownode", suite: check, about: "the node as a Go library, and its example", heavy: true, after: []string{"binaries"}, programs: []string{"node"},
+		files: `"$1"`,
+		each:  goModules, script: raceFlags + goModuleTest},
+	{name: "flownode", suite: check, fixed: true, about: "the node as a Go library, and its example", heavy: true, after: []string{"binaries"}, programs: []string{"node"},
 		script: `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
-	{name: "lint-go", suite: check, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"programs-env", "wasm"},
+	{name: "lint-go", suite: check, fixed: true, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"binaries", "programs-env"},
 		script: `bash tools/lint-go.sh`},
-	{name: "ui-test", suite: check, about: "the web UI in Chromium", after: []string{"browser"},
+	{name: "ui-test", suite: check, retry: true, about: "the web UI in Chromium", after: []string{"browser"},
+		files: `$(printf "ui/test/%s.test.ts " ${1//,/ }) ui/dist`, usual: 3 * time.Minute,
 		each: uiFiles, script: `[ "$SHORT" ] || export SIZES=${SIZES-5000x1000000}; ` + browserTest("all") + ` ${1//,/ }`},
-	{name: "brokers", suite: check, about: "sources and publishing with Kafka, RabbitMQ, SQS and PostgreSQL", after: []string{"e2e-build", "python-env", "programs-env", "kafka-env"},
-		each: matching(e2eTests, withBrokers), script: e2eTest},
+	{name: "brokers", suite: check, retry: true, about: "sources and publishing with Kafka, RabbitMQ, SQS and PostgreSQL", after: []string{"e2e-build", "python-env", "programs-env", "kafka-env"},
+		files: e2eFile,
+		each:  matching(e2eTests, withBrokers), script: e2eTest},
 	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
-		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
+		files: e2eFile,
+		each:  except(e2eTests, journeys+"|"+releasedData+"|"+withBrokers), script: e2eTest},
 	// The journey finds the SDK beside the folder of the programs.
-	{name: "portable", suite: check, about: "the node for macOS, on Linux", heavy: true, after: []string{"e2e-build"}, programs: []string{"ps", "lsof"}, script: `
+	{name: "portable", suite: check, about: "the node for macOS, on Linux", heavy: true, after: []string{"e2e-build"}, programs: []string{"ps", "lsof"},
+		files: `'*_portable*.go'`, usual: 3 * time.Minute, script: `
 		export GOGC=400 NEW_BIN=$ROOT/bin/portable/bin
 		` + goTest + ` -tags portable,grpcnotrace -v -short ${SHORT:+-run 'Portable|NothingIsLeft|NextRun|Fence|Terminate|Connection'} ./internal/worker ./internal/api/guard
 		go build -tags portable,grpcnotrace -ldflags='-s -w' -o "$NEW_BIN/" ./cmd/node
 		ln -sf "$ROOT/bin/flowcli" "$NEW_BIN/"; ln -sfn "$ROOT/sdk" bin/portable/sdk
 		set features/TestInitInPython; ` + e2eTest},
 	{name: "e2e-tools", suite: check, about: "the programs of make demo and make failover", after: []string{"e2e-build"},
+		files:  `sim/chaos/{demo,failover}`,
 		script: goTest + ` -p 1 -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/chaos/{demo,failover}`},
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
+		files: `sdk/python/tests/conformance`, usual: 4 * time.Minute,
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
 	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
-		each: `echo Cached Replayed Shared Concurrent DeclaredConcurrent Library; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
+		files: `sdk/conformance/{*.py,cases,go,nodejs,python}`,
+		each:  `echo Cached Replayed Shared Concurrent DeclaredConcurrent Library; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
 	{name: "isolation", suite: check, about: "shared calls observe the same as calls that each have a process", after: []string{"binaries"}, programs: []string{"node"},
-		each: `echo python nodejs go`, script: `python3 sdk/conformance/test_isolation.py -v "Isolation.test_$1"`},
+		files: conformanceFiles("isolation"),
+		each:  `echo python nodejs go`, script: `python3 sdk/conformance/test_isolation.py -v "Isolation.test_$1"`},
 	{name: "changes", suite: check, about: "changed code gives the right result for stored data, or says why not", after: []string{"binaries"}, programs: []string{"node"},
+		files:  conformanceFiles("changes"),
 		each:   `if [ "$SHORT" ]; then echo sample; else echo planted_bugs {python,nodejs,go},{git,external},{stall,fail}; fi`,
 		script: `FLOW_BIN=$ROOT/bin CHANGES=$1 python3 sdk/conformance/test_changes.py -v "Changes.test_${1/*,*/all}"`},
 	{name: "tenants", suite: check, about: "a run tag reaches every language, and finds its calls", after: []string{"binaries"}, programs: []string{"node"},
+		files:  conformanceFiles("tenants"),
 		script: `FLOW_BIN=$ROOT/bin python3 sdk/conformance/test_tenants.py -v`},
 	{name: "batches", suite: check, about: "an invalid call fails no other call of its request", after: []string{"binaries"}, programs: []string{"node"},
+		files:  conformanceFiles("batches"),
 		script: `python3 sdk/conformance/test_batches.py -v`},
 	{name: "tables", suite: check, about: "methods and indexes read a table from PostgreSQL in every language", after: []string{"binaries", "programs-env"}, programs: []string{"node"},
+		files:  conformanceFiles("tables"),
 		script: `PATH+=:$ROOT/bin/env/programs/bin; FLOW_BIN=$ROOT/bin python3 sdk/conformance/test_tables.py -v`},
 	{name: "libraries", suite: check, about: "shared calls with real database, logging and tracing libraries", after: []string{"binaries", "libraries-env", "programs-env", "npm"},
+		files:  `sdk/conformance/libraries`,
 		each:   `find sdk/conformance/libraries -maxdepth 1 -name 'test_*.py' -printf '%f\n'`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; cd sdk/conformance/libraries; PYTHONPATH=$ROOT/sdk/python/tests "$ROOT/bin/env/libraries/bin/python3" -m unittest -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
-		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000 FLOW_CRASH_RUNS=200; ` + unittest("python3")},
+		files: pythonFile,
+		each:  matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000 FLOW_CRASH_RUNS=200; ` + unittest("python3")},
 	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm", "release-env"}, programs: []string{"node"},
-		each: `cd sdk/python/tests; ls dev_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_PAUSE=120; ` + unittest(fullPython)},
+		files: pythonFile,
+		each:  `cd sdk/python/tests; ls dev_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_PAUSE=120; ` + unittest(fullPython)},
 	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
-		each: `cd sdk/python/tests; ls data_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_VALUES=2000; ` + unittest(fullPython)},
+		files: pythonFile,
+		each:  `cd sdk/python/tests; ls data_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_VALUES=2000; ` + unittest(fullPython)},
 	{name: "interpreters", suite: check, about: "annotations, edition 3 and the local event loop on the oldest and the newest Python", after: []string{"binaries", "interpreters-env"},
-		each: `echo oldest newest`, script: `cd sdk/python/tests; FLOW_TEST_RELEASE=1 "$ROOT/bin/env/interpreters/$1/bin/python3" -m unittest -v test_edition3 test_local_loop`},
+		files: `sdk/python/tests/test_{edition3,local_loop}.py`,
+		each:  `echo oldest newest`, script: `cd sdk/python/tests; FLOW_TEST_RELEASE=1 "$ROOT/bin/env/interpreters/$1/bin/python3" -m unittest -v test_edition3 test_local_loop`},
 	{name: "typing", suite: check, about: "mypy and pyright on correct and wrong uses of the Python package", after: []string{"python-env"}, programs: []string{"node"},
-		each: `echo typing_tests/test_checkers.py`, script: unittest(fullPython)},
+		files: `sdk/python/tests/typing_tests`,
+		each:  `echo typing_tests/test_checkers.py`, script: unittest(fullPython)},
 	{name: "celery", suite: check, about: "Celery applications", after: []string{"binaries", "basic-env"},
-		each: `echo celery_tests/test_celery.py celery_tests/test_new_tasks.py test_projects.Celery test_reproduce.Frameworks.test_celery`, script: unittest(basicPython)},
-	{name: "celery-redis", suite: check, about: "the same Celery tasks on Flow and on Redis", after: []string{"binaries", "basic-env", "programs-env"},
-		each: `echo celery_tests/test_redis.py`, script: `PATH+=:$ROOT/bin/env/programs/bin; ` + unittest(basicPython)},
+		files: pythonFile,
+		each:  `echo celery_tests/test_celery.py celery_tests/test_new_tasks.py test_projects.Celery test_reproduce.Frameworks.test_celery`, script: unittest(basicPython)},
+	{name: "celery-redis", suite: check, retry: true, about: "the same Celery tasks on Flow and on Redis", after: []string{"binaries", "basic-env", "programs-env"},
+		files: pythonFile,
+		each:  `echo celery_tests/test_redis.py`, script: `PATH+=:$ROOT/bin/env/programs/bin; ` + unittest(basicPython)},
 	{name: "frameworks", suite: check, about: "Django, FastAPI and examples/shop", after: []string{"binaries", "python-env", "programs-env"},
+		files:  pythonFile,
 		each:   matching(pythonModules, frameworkPython) + `; echo test_projects.EveryFeature.test_django test_reproduce.Frameworks.test_django`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; export FLOW_TEST_FRAMEWORKS=1; ` + unittest(fullPython)},
 	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env", "release-env"},
+		files: `sdk/python/tests/agent_tests`, usual: 3 * time.Minute,
 		script: pytest + ` sdk/python/tests/agent_tests`},
 	{name: "example-tests", suite: check, about: "the tests of the example projects", after: []string{"binaries", "python-env"},
+		files:  `"examples/$1"`,
 		each:   `echo chat prices support`,
 		script: `export PATH=$ROOT/sdk/python/tests/quick_uv:$PATH TEST_UV=$ROOT/bin/env/python/bin/uv; ` + inExample + pytest + ` -p elasticcode._pytest`},
 	{name: "released", suite: check, about: "the last release's tests and manual, against this node", after: []string{"released-build"},
-		each: `bin/released ${SHORT:+-short}`, script: `bin/released "$1"`},
-	{name: "ui-accessibility", suite: check, about: "every page of the web UI with axe", after: []string{"browser"},
+		files: `tools/released sim/chaos/testdata/releases/LATEST`,
+		each:  `go run -C tools ./released ${SHORT:+-short}`, script: `bin/released "$1"`},
+	{name: "ui-accessibility", suite: check, retry: true, about: "every page of the web UI with axe", after: []string{"browser"},
+		files: `ui/test/{accessibility,axe}.ts ui/dist`, usual: 4 * time.Minute,
 		script: browserTest("accessibility")},
-	{name: "editor-test", suite: check, about: "the workflow editor's guide, with PostgreSQL", after: []string{"browser", "programs-env"},
+	{name: "editor-test", suite: check, retry: true, about: "the workflow editor's guide, with PostgreSQL", after: []string{"browser", "programs-env"},
+		files:  `ui/test/import-orders.ts ui/dist`,
 		script: browserTest("import-orders")},
-	{name: "docs-test", suite: check, about: "the manual's website", after: []string{"browser", "python-env"},
+	{name: "docs-test", suite: check, retry: true, about: "the manual's website", after: []string{"browser", "python-env"},
+		files:  `ui/test/site.ts tools/site docs`,
 		script: `make -s -o python-env docs; ` + browserTest("site")},
-	{name: "lint-python", suite: check, about: "ruff and mypy", after: []string{"python-env"}, script: `
+	{name: "lint-python", suite: check, fixed: true, about: "ruff and mypy", after: []string{"python-env"}, script: `
 		PATH=$ROOT/bin/env/python/bin:$PATH
 		ruff check -q sdk/python examples/{chat,prices,shop,support}
 		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
@@ -127,17 +164,20 @@ var stages = []stage{
 		for name in chat prices shop support; do
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
 		done`},
-	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
+	{name: "lint-ui", suite: check, fixed: true, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; cd ../sdk/typescript
 			node node_modules/typescript/bin/tsc -p tests/types; node node_modules/typescript-5/bin/tsc -p tests/types --skipLibCheck`},
 	// This job uses all CPUs, so it comes last, when the others no longer do.
 	{name: "damage", suite: check, about: "starts and repairs with every kind of damaged file", after: []string{"e2e-build", "release-env"},
+		files: `sim/damage`, usual: 4 * time.Minute,
 		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/damage`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
-		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
+		files: `"$1"`,
+		each:  `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
 	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
-		each: matching(e2eTests, asRoot), script: needRoot + e2eTest},
+		files: e2eFile,
+		each:  matching(e2eTests, asRoot), script: needRoot + e2eTest},
 
 	{name: "flownode-race", suite: long, about: "the node as a Go library, with cgo and the race detector", heavy: true, after: []string{"binaries", "race-build"},
 		script: raceFlags + `set sdk/go/flownode; export GOGC=400; ` + goModuleTest},
@@ -154,9 +194,9 @@ var stages = []stage{
 
 // These are the parts that several scripts share.
 const (
-	// lint-go runs vet. Binaries without symbols link twice as fast, and panics still show line numbers.
+	// Binaries without symbols link twice as fast, and panics still show line numbers.
 	// A flag -tags replaces the Makefile's, so it must repeat grpcnotrace.
-	goTest = `go test -vet=off -ldflags='-s -w' -timeout ` + goTimeout
+	goTest = `go test -ldflags='-s -w' -timeout ` + goTimeout
 	// A Go test times out before its job does, so that it prints its goroutines.
 	goTimeout = `$([ "$SHORT" ] && echo 40m || echo 110m)`
 	// Compiling without debug information is faster. SQLite's generated code is huge and starts no
@@ -172,13 +212,18 @@ const (
 	// The stage unit-rest runs the simulator's other tests.
 	simTests = `grep -l '^//go:build e2e' sim/*_test.go | xargs grep -ho '^func Test\w*' | cut -c6- | paste -sd'|'`
 
-	e2eTests = `for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
-	e2eTest  = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`
+	e2eTests = `for package in features chaos; do
+		files=$(go list -find -tags e2e -f '{{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}' ./sim/$package)
+		(cd sim/$package; sed -nE "s|^func (Test\w*)\(\w+ \*testing\.T\).*|$package/\1|p" $files)
+	done`
+	e2eFile = `$(grep -l "^func ${1#*/}(" "sim/${1%/*}"/*_test.go)`
+	e2eTest = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`
 
 	// The files of a job share a browser. On a busy machine, one job for all files could exceed its timeout.
 	uiFiles = `basename -s .test.ts ui/test/*.test.ts | xargs -n 6 | tr ' ' ,`
 
 	pythonModules = `basename -s .py $(ls -S sdk/python/tests/test_*.py)`
+	pythonFile    = `"sdk/python/tests/${1%%.*}.py"`
 	basicPython   = `"$ROOT/bin/env/basic/bin/python3"`
 	fullPython    = `"$ROOT/bin/env/python/bin/python3"`
 	pytest        = fullPython + ` -m pytest -q -rsfE -p no:cacheprovider`
@@ -194,6 +239,10 @@ func unitTests(list string) string { return `GOGC=400 ` + goTest + ` -p 4 -v $SH
 // unittest returns a script that runs the file, module, class or test $1 of sdk/python/tests.
 func unittest(python string) string {
 	return `cd "sdk/python/tests/$(dirname "$1")"; ` + python + ` -m unittest -v "$(basename "$1" .py)"`
+}
+
+func conformanceFiles(name string) string {
+	return "sdk/conformance/" + name + " sdk/conformance/test_" + name + ".py"
 }
 
 func browserTest(name string) string {
