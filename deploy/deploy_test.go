@@ -139,7 +139,7 @@ func TestDashboardIsCurrent(t *testing.T) {
 		}
 	}
 	if have, err := os.ReadFile("grafana.json"); err != nil || !bytes.Equal(have, want) {
-		t.Errorf("grafana.json is not current (%v): go test ./deploy -update", err)
+		t.Errorf("grafana.json is not current (%v): tools/go test ./deploy -update", err)
 	}
 	manual, err := os.ReadFile("../docs/operations/running.md")
 	if err != nil {

@@ -230,6 +230,16 @@ func TestAFailureInADeferredJobFailsOneOfFiveRunsAndEveryLaterOne(t *testing.T) 
 	}
 }
 
+func TestAFailedBuildFailsEveryLaterRun(t *testing.T) {
+	m := newMachine(t, stage{name: "wasm"}, fixedStage(30), otherStage("sim", "a b", 1, "wasm")).warmUp()
+	m.failures["wasm"] = 2
+	m.expect("unit, wasm", false)
+	m.minutes["unit"] = 45
+	m.expect("unit, wasm", false)
+	m.expect("unit, wasm, sim a", true)
+	m.expect("unit", true)
+}
+
 func TestARenamedJobKeepsItsFailure(t *testing.T) {
 	m := newMachine(t, fixedStage(30), otherStage("ui", "a,b c", 5)).warmUp()
 	m.failures["ui a,b"] = 1

@@ -31,14 +31,14 @@ func TestDocs(t *testing.T) {
 	}
 	got, err := os.ReadFile(manual)
 	if err != nil || string(got) != want {
-		t.Errorf("docs/reference/cli.md is not what the commands say (%v): go test ./cmd/flowcli/root -run Docs -update", err)
+		t.Errorf("docs/reference/cli.md is not what the commands say (%v): tools/go test ./cmd/flowcli/root -run Docs -update", err)
 	}
 }
 
 func writeManual(root *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# flowcli\n\n%s\n\n", root.Long)
-	b.WriteString("This page is generated from flowcli's help. To update it, run\n`go test ./cmd/flowcli/root -run Docs -update`.\n\n")
+	b.WriteString("This page is generated from flowcli's help. To update it, run\n`tools/go test ./cmd/flowcli/root -run Docs -update`.\n\n")
 	fmt.Fprintf(&b, "```\n%s\n```\n\n", command.UsageLine(root))
 	fmt.Fprintf(&b, "## Global options\n\n```\n%s```\n\n", flagLines(localFlags(root)))
 	b.WriteString("## Exit codes\n\n| Code | Meaning |\n|---|---|\n")

@@ -30,7 +30,7 @@ releases store different text for one log entry, a node stops as diverged during
   - A new stored string must be written only at a feature level that no release has yet.
   - Text that is only returned to the caller belongs in messages.Errorf or WithHint, or in a file
     that readOnly matches. If a rejection's reason is stored, use a Text for it.
-Then run: go test ./internal/state/storedtext -update`
+Then run: tools/go test ./internal/state/storedtext -update`
 
 // readOnly matches the files that never write state: tests, invariant checkers and explanations.
 var readOnly = regexp.MustCompile(`_test\.go$|/partitiontest/|/readplan/|/model/demand/|/check(_\w+)?\.go$|` +
