@@ -1,5 +1,7 @@
 """A shop with actors, a durable function and a generator.
 
+Try it with these commands:
+
     flowcli run shop.Cart.add ada tea 2
     flowcli run shop.Cart.checkout ada
     flowcli workflow ls
@@ -7,6 +9,7 @@
 """
 
 import asyncio
+from collections.abc import Iterator
 
 from elasticcode import Actor, actor, durable, event, readonly, task, this_call
 
@@ -79,7 +82,7 @@ async def fulfil(customer: str, items: dict[str, int]) -> str:
         raise
 
 
-def catalog(size: int):
+def catalog(size: int) -> Iterator[str]:
     """Yields each product once, even if the worker crashes halfway."""
     for n in range(this_call().last_checkpoint or 0, size):
         this_call().checkpoint(n + 1)

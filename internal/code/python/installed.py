@@ -29,10 +29,10 @@ VARIABLES = {
     "platform_release": platform.release(),
     "platform_system": platform.system(),
     "platform_version": platform.version(),
-    "python_version": "%d.%d" % sys.version_info[:2],
-    "python_full_version": "%d.%d.%d" % sys.version_info[:3],
+    "python_version": ".".join(map(str, sys.version_info[:2])),
+    "python_full_version": ".".join(map(str, sys.version_info[:3])),
     "implementation_name": sys.implementation.name,
-    "implementation_version": "%d.%d.%d" % sys.implementation.version[:3],
+    "implementation_version": ".".join(map(str, sys.implementation.version[:3])),
 }
 
 
@@ -55,7 +55,7 @@ def applies(marker: str, extra: str) -> bool:
     def value(operand: str) -> str:
         return operand[1:-1] if operand[0] in "\"'" else {**VARIABLES, "extra": extra}[operand.replace(".", "_")]
 
-    logic = COMPARISON.sub(lambda m: " %s " % compare(value(m[1]), m[2], value(m[3])), marker).strip()
+    logic = COMPARISON.sub(lambda m: f" {compare(value(m[1]), m[2], value(m[3]))} ", marker).strip()
     if not re.fullmatch(r"(True|False|and|or|[()\s])*", logic):
         raise ValueError("invalid marker: " + marker)
     return bool(eval(logic or "True"))
@@ -69,9 +69,10 @@ def origin(package: Distribution) -> tuple[str, bool]:
 
 
 def main() -> None:
-    installed = {key: p for p in reversed(list(distributions())) for key in (normal(p.metadata.get("Name") or ""), origin(p)[0])}
+    installed = {key: p for p in reversed(list(distributions())) for key in (normal(p.metadata.get("Name") or ""), origin(p)[0])}  # type: ignore[attr-defined]
     pending = [(line, "", True) for line in json.load(sys.stdin)]
-    needed, seen = [], set()
+    needed: list[dict[str, object]] = []
+    seen = set()
     for line, extra, direct in pending:
         parts = REQUIREMENT.match(line)
         if not parts or not applies(parts[4], extra):

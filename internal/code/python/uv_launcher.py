@@ -22,8 +22,20 @@ VARIABLES = {
 }
 # These do not affect which packages are installed.
 IGNORED = {
-    "break-system-packages", "cache-dir", "config-file", "disable-pip-version-check", "no-color", "no-input", "no-python-version-warning",
-    "no-warn-script-location", "progress-bar", "quiet", "require-virtualenv", "root-user-action", "user", "verbose",
+    "break-system-packages",
+    "cache-dir",
+    "config-file",
+    "disable-pip-version-check",
+    "no-color",
+    "no-input",
+    "no-python-version-warning",
+    "no-warn-script-location",
+    "progress-bar",
+    "quiet",
+    "require-virtualenv",
+    "root-user-action",
+    "user",
+    "verbose",
 }
 
 

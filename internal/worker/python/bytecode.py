@@ -14,7 +14,7 @@ from types import CodeType, ModuleType
 
 ROOT = os.path.dirname(os.path.abspath(__file__)) + os.sep
 CACHE, SCRIPT = sys.argv[1:]
-SUFFIX = ".%s.opt-%d" % (sys.implementation.cache_tag, sys.flags.optimize)
+SUFFIX = f".{sys.implementation.cache_tag}.opt-{sys.flags.optimize}"
 CHECKSUM_SIZE = 8
 
 

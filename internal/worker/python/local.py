@@ -49,7 +49,7 @@ def runner_class() -> type:
             self.module = Probes(code, self.results)
             if self.options.get("consent") and isinstance(code, App):
                 code.start(self.state.wait)
-                self.exits = code.exits
+                self.exits: Any = code.exits
             elif self.options.get("consent") and "root" in self.hello and "elasticcode._lifecycle" in sys.modules:
                 self.exits = code.start(self.state.wait)
             self.state.note()

@@ -41,7 +41,7 @@ def directory_owner() -> Any:
     return batch if batch is not None and not batch.closed else current_outputs()  # noqa: F821
 
 
-def share_directory(callers: list) -> Any:
+def share_directory(callers: list[Any]) -> Any:
     """Returns a context manager in which temporary files belong to all callers, which are contextvars.Context objects."""
     from .batch_files import BatchDirectory
 

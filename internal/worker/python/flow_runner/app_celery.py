@@ -49,7 +49,7 @@ def add_undeclared(app: App) -> None:
     declared = app.declared
     app.declared = declared["undeclared"] = {"functions": [], "sockets": [], "warnings": []}
     # The project may install an older package, so this cannot be left to _celery_app.load.
-    if isinstance(celery.backend, _celery_app.Backend):
+    if isinstance(celery.backend, _celery_app.Backend):  # type: ignore[attr-defined]
         app.add(_celery_app._STORE_METHOD, _celery_app._store_method, kind="FUNCTION_READONLY_METHOD")
         app.socket(_messages.STORE, _celery_app._STORE_METHOD, expire=math.ceil(1000 * (celery.backend.expires or 0)))
     add_marked(app)

@@ -30,8 +30,10 @@ def manage_connections(app: App) -> None:
     app.around_async.append(async_connections)
     if has_table() and not app.external and "FLOW_DEBUG" not in os.environ and app.options.get("dry_run") != "true":
         for setting in files_in(os.getcwd()):
-            app.warn("%s is inside the node's checkout, where the web server and later deployments do not see its data; "
-                     "use a location outside the repository, or for flowcli dev, create it and add it to .gitignore" % setting)
+            app.warn(
+                f"{setting} is inside the node's checkout, where the web server and later deployments do not see its data; "
+                "use a location outside the repository, or for flowcli dev, create it and add it to .gitignore"
+            )
 
 
 def files_in(folder: str) -> list[str]:
@@ -42,6 +44,6 @@ def files_in(folder: str) -> list[str]:
     for alias, database in settings.DATABASES.items():
         name = str(database.get("NAME") or "")
         if database.get("ENGINE", "").endswith(("sqlite3", "spatialite")) and name != ":memory:" and not name.startswith("file:"):
-            paths["the SQLite file of the database %r" % alias] = name
+            paths[f"the SQLite file of the database {alias!r}"] = name
     inside = os.path.join(os.path.realpath(folder), "")
     return [setting for setting, path in paths.items() if path and os.path.join(os.path.realpath(path), "").startswith(inside)]

@@ -33,5 +33,5 @@ def expand(pattern: str, roots: list[str]) -> list[str]:
                 if all(name.isidentifier() and not name.startswith("__") for name in names):
                     found.add(".".join(names))
     if not found:
-        raise ImportError("no module matches %s" % pattern)
+        raise ImportError(f"no module matches {pattern}")
     return sorted(found)

@@ -31,7 +31,7 @@ TABLE_HINT = "to serve actors and durable functions, add the table [tool.elastic
 class App:
     """The tasks and sockets that a loader declares."""
 
-    def __init__(self, hello: dict):
+    def __init__(self, hello: dict[str, Any]):
         self.target: str = hello["module"]
         self.read_options(hello)
         self.is_template = "template" in hello
@@ -39,9 +39,9 @@ class App:
         self.prefix: str = hello.get("app_prefix", "")
         self.external = "external" in hello
         self.paths: list[str] = hello["paths"]
-        self.around: list[Callable] = []  # a loader's own hooks for marked functions, which enclose the user's
-        self.around_async: list[Callable] = []  # the same for coroutines and async generators
-        self.added: dict[str, tuple[Callable, bool]] = {}
+        self.around: list[Callable[..., Any]] = []  # a loader's own hooks for marked functions, which enclose the user's
+        self.around_async: list[Callable[..., Any]] = []  # the same for coroutines and async generators
+        self.added: dict[str, tuple[Callable[..., Any], bool]] = {}
         self.marked: set[str] = set()  # the names of the functions that add_tasks has added
         self.actors: dict[str, type] = {}  # by MODULE.CLASS
         self.checked: set[str] = set()  # the modules that the parser has checked
@@ -57,19 +57,21 @@ class App:
         importlib.import_module(".app_" + hello["app"], __package__).load(self)
         hotfixes.check_applied(self.hotfixes)
 
-    def read_options(self, hello: dict) -> None:
+    def read_options(self, hello: dict[str, Any]) -> None:
         self.options: dict[str, str] = dict(option.partition("=")[::2] for option in hello.get("app_options", ()))
 
-    def add(self, name: str, function: Callable, *, described: Callable | None = None, hooks: bool = True, kind: str = "", settings: dict[str, Any] | None = None) -> None:
+    def add(
+        self, name: str, function: Callable[..., Any], *, described: Callable[..., Any] | None = None, hooks: bool = True, kind: str = "", settings: dict[str, Any] | None = None
+    ) -> None:
         """Serves a function. The parameters and docstring in the manifest are those of described. kind is a FunctionKind.
 
         The node parses the settings, and applies them to the sockets that call the function.
         """
         if name in self.added:
-            raise ValueError("two tasks are named %s" % name)
+            raise ValueError(f"two tasks are named {name}")
         self.added[name] = function, hooks
         described = described or function
-        entry = {"name": name, "doc": (inspect.getdoc(described) or "")[:MAX_DOC], "parameters": parameters(described)}
+        entry: dict[str, Any] = {"name": name, "doc": (inspect.getdoc(described) or "")[:MAX_DOC], "parameters": parameters(described)}
         if kind.endswith("METHOD") and name.rpartition(".")[0] in self.actors:
             entry["parameters"] = methods.with_actor_id(name, entry["parameters"])
         if kind or call_hooks.is_generator(function):
@@ -110,7 +112,7 @@ class App:
                 self.add_actor(value)
             elif "__task__" in vars(value):
                 settings = dict(value.__task__)
-                name = settings.pop("name", None) or "%s.%s" % (value.__module__, value.__qualname__)
+                name = settings.pop("name", None) or f"{value.__module__}.{value.__qualname__}"
                 if is_stateful(value):
                     self.check(value.__module__)
                     methods.check_async(name, value)
@@ -122,24 +124,24 @@ class App:
     def warn_unserved(self, modules: Iterable[ModuleType]) -> None:
         for name, value in definitions(modules):
             if is_stateful(value):
-                self.warn("%s is not served: %s" % (name, TABLE_HINT))
+                self.warn(f"{name} is not served: {TABLE_HINT}")
 
     def add_actor(self, cls: type) -> None:
         name = vars(cls)["__actor_name__"]
         if "." not in name:
-            name = "%s.%s" % (cls.__module__, name)
+            name = f"{cls.__module__}.{name}"
         if self.actors.get(name) is cls:
             return
         if self.actors.setdefault(name, cls) is not cls:
-            raise ValueError("two actor classes are named %s" % name)
+            raise ValueError(f"two actor classes are named {name}")
         self.check(cls.__module__)
         if "__actor_settings__" not in vars(cls):
-            self.warn("the settings of @actor on %s are ignored, because the project installs an older elasticcode package; remove or upgrade it" % name)
+            self.warn(f"the settings of @actor on {name} are ignored, because the project installs an older elasticcode package; remove or upgrade it")
         for attribute, method in methods.public_methods(cls).items():
-            function = "%s.%s" % (name, attribute)
+            function = f"{name}.{attribute}"
             self.add_marked(function, method, methods.settings_of(cls, method), methods.kind_of(function, method))
 
-    def add_marked(self, name: str, function: Callable, settings: dict[str, Any], kind: str) -> None:
+    def add_marked(self, name: str, function: Callable[..., Any], settings: dict[str, Any], kind: str) -> None:
         self.add(name, function, hooks="DURABLE" not in kind, kind=kind, settings=settings)  # a replay would repeat the hooks
         self.socket(name, name)
         self.marked.add(name)
@@ -156,7 +158,7 @@ class App:
             try:
                 check_app_module(source.read())
             except SyntaxError as error:
-                raise TypeError("%s, line %s: %s" % (module.replace(".", "/") + ".py", error.lineno, error.msg)) from None
+                raise TypeError(f"{module.replace('.', '/') + '.py'}, line {error.lineno}: {error.msg}") from None
 
     def start(self, wait: Callable[[Any], Any]) -> None:
         """Runs the on_start hooks. wait runs a coroutine in the worker's event loop."""
@@ -170,7 +172,7 @@ class App:
         self.wait = wait
         call_hooks.start(self.exits, wait)
 
-    def around_step(self, closure: Callable) -> Callable:
+    def around_step(self, closure: Callable[..., Any]) -> Callable[..., Any]:
         """Puts the closure of a step inside the hooks."""
         return call_hooks.wrap(closure, self.around_async if call_hooks.is_async(closure) else self.around, self.wait)
 
@@ -186,7 +188,7 @@ class App:
                 from .index_values import index_function
 
                 return index_function(self)
-            raise AttributeError("app %s has no task %s" % (self.target, name)) from None
+            raise AttributeError(f"app {self.target} has no task {name}") from None
 
 
 def definitions(modules: Iterable[ModuleType]) -> Iterator[tuple[str, Any]]:
@@ -194,8 +196,8 @@ def definitions(modules: Iterable[ModuleType]) -> Iterator[tuple[str, Any]]:
     for module in modules:
         for attribute, value in list(vars(module).items()):
             # Other objects may be lazy proxies, which must not be touched.
-            if (inspect.isfunction(value) or issubclass(type(value), type)) and ("%s." % value.__module__).startswith(module.__name__ + "."):
-                yield "%s.%s" % (module.__name__, attribute), value
+            if (inspect.isfunction(value) or issubclass(type(value), type)) and (f"{value.__module__}.").startswith(module.__name__ + "."):
+                yield f"{module.__name__}.{attribute}", value
 
 
 def is_stateful(value: Any) -> bool:
@@ -209,10 +211,10 @@ def log_info() -> None:
         logging.lastResort.setLevel(logging.INFO)
 
 
-def parameters(function: Callable) -> list[dict[str, Any]]:
+def parameters(function: Callable[..., Any]) -> list[dict[str, Any]]:
     """Describes what a caller passes. A decorator can supply arguments, so a wrapped function accepts any."""
     while getattr(function, "__converts__", None) is function:
-        function = function.__wrapped__  # type: ignore
+        function = function.__wrapped__
     found = []
     for p in signature_of(function, follow_wrapped=False).parameters.values():
         entry = {"name": p.name, "kind": int(p.kind), "type": "" if p.annotation is p.empty else annotation(p.annotation)}

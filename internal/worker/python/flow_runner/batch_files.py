@@ -29,7 +29,7 @@ class BatchDirectory:
                 owner.shared.append(self)
         self.home: str = owners[0].home if owners else ""
         self.path = ""
-        self.name = "%sbatch-%d" % (TEMPORARY, next(NUMBERS))
+        self.name = f"{TEMPORARY}batch-{next(NUMBERS)}"
 
     @property
     def closed(self) -> bool:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 @types.coroutine
-def resume_in(context: Context, generator: Any) -> Generator:
+def resume_in(context: Context, generator: Any) -> Generator[Any, Any, Any]:
     """Delegates to a generator, and enters a context each time that it resumes."""
     resume, value = generator.send, None
     try:
@@ -30,7 +30,7 @@ def resume_in(context: Context, generator: Any) -> Generator:
         value = None  # an exception would be part of a cycle
 
 
-async def await_in(context: Context, awaitable: Awaitable) -> Any:
+async def await_in(context: Context, awaitable: Awaitable[Any]) -> Any:
     """Awaits in a context, which no other code may enter meanwhile."""
     move_here(context)
     return await resume_in(context, awaitable.__await__())

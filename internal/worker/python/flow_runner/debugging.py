@@ -45,7 +45,7 @@ class Terminal(io.TextIOBase):
             stream.close()
 
 
-def install(session: dict) -> None:
+def install(session: dict[str, Any]) -> None:
     """Runs before the user's code is imported."""
     redirect_pdb(session["socket"])
     if "dir" in session:
@@ -60,10 +60,10 @@ def redirect_pdb(address: str) -> None:
     class Pdb(pdb.Pdb):
         def __init__(self, completekey: str = "tab", stdin: Any = None, stdout: Any = None, *args: Any, **named: Any) -> None:
             self.flow_terminal: Any = Terminal(address)
-            super().__init__(completekey, stdin or self.flow_terminal, stdout or self.flow_terminal, *args, **named)
+            super().__init__(completekey, stdin or self.flow_terminal, stdout or self.flow_terminal, *args, **named)  # type: ignore[arg-type]
             self.nosigint = True
 
-        def interaction(self, *args: Any) -> None:  # type: ignore[override]
+        def interaction(self, *args: Any) -> None:
             try:
                 super().interaction(*args)
             finally:
@@ -107,7 +107,7 @@ def share_debugpy_port(is_main: bool) -> None:
         debugpy.wait_for_client = lambda: None
 
 
-def await_free(endpoint: tuple) -> None:
+def await_free(endpoint: tuple[Any, ...]) -> None:
     """Waits a limited time until a port is free. debugpy reports the error if it is not."""
     deadline = time.monotonic() + PORT_WAIT
     while time.monotonic() < deadline:

@@ -13,20 +13,22 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 # The words of the annotations whose values arrive as declared in edition 1 too.
-UNCONVERTED = set("""
+UNCONVERTED = set(
+    """
     class None NoneType Any object bool int float str list List Sequence Iterable dict Dict Mapping Optional Union bytes Blob File Directory _empty
-""".split())
+""".split()
+)
 HINT = "arrives as plain JSON, because edition 1 ignores its annotation; to use edition 2, add the table [tool.elasticcode] to pyproject.toml"
 
 
-def describe(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
+def describe(manifest: dict[str, list[Any]], entry: dict[str, Any], function: Callable[..., Any], actor: type | None = None) -> None:
     """Like describe_types, but in edition 1 it adds one hint about ignored annotations. flowcli prints that of a single module."""
     describe_types(manifest, entry, function, actor)
     if _edition.own() < 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(HINT) for warning in manifest["warnings"]):
-        manifest["warnings"].append("argument %s of %s %s" % (name, entry["name"], HINT))
+        manifest["warnings"].append(f"argument {name} of {entry['name']} {HINT}")
 
 
-def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
+def describe_types(manifest: dict[str, list[Any]], entry: dict[str, Any], function: Callable[..., Any], actor: type | None = None) -> None:
     """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest.
 
     In all editions, the first method of a class gets the schema of its state.
@@ -49,7 +51,7 @@ def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: C
         entry["input_schema"] = json.dumps(schema_of(declaration(function, actor is not None, 3)), separators=(",", ":"))  # edition 2 drops metadata
         warnings = unsupported(entry["name"], types, actor) + uncallable(entry["name"], types, actor)
     except Exception as error:  # one annotation must not stop the other functions
-        warnings = ["%s: its annotations cannot be read, so its calls may fail: %s: %s" % (entry["name"], type(error).__name__, error)]
+        warnings = [f"{entry['name']}: its annotations cannot be read, so its calls may fail: {type(error).__name__}: {error}"]
     manifest["warnings"] += [warning for warning in warnings if warning not in manifest["warnings"]]
 
 
@@ -58,10 +60,10 @@ def uncallable(name: str, types: Any, actor: type | None) -> list[str]:
     from .bundled._durable._writes import declared_maps
     from .bundled._values._unusable import unusable, unusable_key
 
-    found = ["%s: argument %s: %s" % (name, each.name, problem) for each in types.parameters() for problem in unusable(each.type)]
+    found = [f"{name}: argument {each.name}: {problem}" for each in types.parameters() for problem in unusable(each.type)]
     for each in declared_maps(actor).values() if actor is not None else ():
         if part := unusable_key(each.key):
-            found.append("%s: %s cannot be in the key of a StoredMap; declare str or int, and convert the key" % (each.place, part))
+            found.append(f"{each.place}: {part} cannot be in the key of a StoredMap; declare str or int, and convert the key")
     return found
 
 
@@ -71,17 +73,17 @@ def unsupported(name: str, types: Any, actor: type | None) -> list[str]:
     from .bundled._values._models import Model
     from .bundled._values._types import Unsupported, walk
 
-    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters()]
+    places = [(f"{name}: argument {each.name}", each.type) for each in types.parameters()]
     places += [(name + ": result", types.result), (name + ": item", types.item)]
     if actor is not None:
-        places += [("%s.%s" % (actor.__name__, attribute), declared) for attribute, declared in state_of(actor).attributes.items()]
+        places += [(f"{actor.__name__}.{attribute}", declared) for attribute, declared in state_of(actor).attributes.items()]
     # A pydantic model converts the types that only it knows.
     found = [(place, part) for place, declared in places for part in walk(declared, skip=Model) if isinstance(part, Unsupported)]
-    unreadable = ["%s: argument %s: %s; %s" % (name, each.name, each.type.problem, each.type.remedy) for each in types.unreadable]
-    return unreadable + list(dict.fromkeys("%s: %s, so a value for it is refused; %s" % (place, part.problem, part.remedy) for place, part in found))
+    unreadable = [f"{name}: argument {each.name}: {each.type.problem}; {each.type.remedy}" for each in types.unreadable]
+    return unreadable + list(dict.fromkeys(f"{place}: {part.problem}, so a value for it is refused; {part.remedy}" for place, part in found))
 
 
-def ignored_parameter(function: Callable, method: bool) -> str:
+def ignored_parameter(function: Callable[..., Any], method: bool) -> str:
     """Returns a parameter whose annotation edition 1 ignores, or "". It evaluates no annotation."""
     if hasattr(function, "__wrapped__"):  # the decorator may convert or supply the arguments
         return ""

@@ -30,7 +30,7 @@ class QueryThread(Executor):
         SyncToAsync.thread_sensitive_context.set(self.key)
         SyncToAsync.context_to_thread_executor[self.key] = self
 
-    def submit(self, function: Callable, /, *args: Any, **named: Any) -> Future:
+    def submit(self, function: Callable[..., Any], /, *args: Any, **named: Any) -> Future[Any]:
         if self.thread is None:
             try:
                 self.thread = IDLE.pop()
@@ -39,10 +39,10 @@ class QueryThread(Executor):
             self.thread.submit(close_broken)
         return self.thread.submit(function, *args, **named)
 
-    def release(self) -> Future | None:
+    def release(self) -> Future[Any] | None:
         """Returns the job that frees the thread, if there is one. Tasks that outlive the call get another from asgiref."""
         del SyncToAsync.context_to_thread_executor[self.key]
-        return self.thread and self.thread.submit(recycle, self.thread)
+        return self.thread.submit(recycle, self.thread) if self.thread else None
 
 
 def recycle(thread: ThreadPoolExecutor) -> None:

@@ -16,7 +16,7 @@ NAMES = (b"FLOW_CALL", b"FLOW_TRACKING", b"FLOW_ATTEMPT", b"FLOW_SOCKET")
 TRACE = (b"TRACEPARENT", b"TRACESTATE")  # only a traced call has them
 
 
-def export_paths(hello: dict, bundled: str) -> None:
+def export_paths(hello: dict[str, Any], bundled: str) -> None:
     """Lets subprocesses import what only the runner adds to the path: the package elasticcode, and a container's packages."""
     paths = [path for path in hello["paths"] if "packages" in hello and path.startswith(hello["packages"])]
     spec = find_spec("elasticcode")

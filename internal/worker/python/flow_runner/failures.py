@@ -10,6 +10,10 @@ from types import MemberDescriptorType
 
 from .bundled._durable._snoozes import snooze_in
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 OWN = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 LOOP = os.path.join(os.path.dirname(os.__file__), "asyncio", "")  # asyncio calls coroutine functions
 IMPORTS = (os.path.join(os.path.dirname(os.__file__), "importlib", ""), "<frozen importlib.")  # the import machinery
@@ -30,13 +34,13 @@ def bounded(text: str, bound: int) -> bytes:
     note = b"\n... cut ...\n"
     head = bound // 4
     tail = bound - head - len(note)
-    return (data[:head].decode("utf-8", "ignore").encode() + note + data[-tail:].decode("utf-8", "ignore").encode())
+    return data[:head].decode("utf-8", "ignore").encode() + note + data[-tail:].decode("utf-8", "ignore").encode()
 
 
 def type_name(cls: type) -> str:
     if cls.__module__ in ("builtins", "__main__"):
         return cls.__qualname__
-    return "%s.%s" % (cls.__module__, cls.__qualname__)
+    return f"{cls.__module__}.{cls.__qualname__}"
 
 
 def class_names(error: BaseException) -> bytes:
@@ -50,7 +54,7 @@ def class_names(error: BaseException) -> bytes:
 def retry_after(error: BaseException) -> bytes:
     """Returns the retry delay that an exception requests in milliseconds, or an empty value. A snooze adds its words."""
     if (snooze := snooze_in(error)) is not None:
-        return ("%d snooze %s" % (snooze.milliseconds, snooze.pause or "")).rstrip().encode()
+        return (f"{snooze.milliseconds} snooze {snooze.pause or ''}").rstrip().encode()
     package = sys.modules.get("elasticcode.errors")
     delay = error.milliseconds if package and isinstance(error, package.Retry) else vars(error).get("_flow_retry_after")
     return b"%d" % delay if delay else b""
@@ -67,7 +71,7 @@ def details(error: BaseException) -> bytes:
         if len(text) <= MAX_DETAILS:
             break
         text = ""
-    return ("\n%s\n%s" % (arguments(error), "" if text == "{}" else text)).encode()
+    return ("\n{}\n{}".format(arguments(error), "" if text == "{}" else text)).encode()
 
 
 def arguments(error: BaseException) -> str:
@@ -96,7 +100,7 @@ def attributes(error: BaseException) -> str:
     return json.dumps(kept) if kept else ""
 
 
-def related(error: BaseException, depth: int, brief: bool, **fields: object) -> dict:
+def related(error: BaseException, depth: int, brief: bool, **fields: object) -> dict[str, Any]:
     """Returns the given fields with an exception's cause and members, as a Failure.
 
     With brief, it keeps only what no_retry needs: the types of the members.
@@ -104,7 +108,8 @@ def related(error: BaseException, depth: int, brief: bool, **fields: object) -> 
     if depth and not brief and error.__cause__ is not None:
         fields["cause"] = remote_cause(error) or nested(error.__cause__, depth - 1, brief)
     if depth:
-        members, seen = [], set()
+        members: list[dict[str, Any]] = []
+        seen = set()
         for member in members_of(error):
             types = types_in(member)
             if types not in seen or not brief and len(members) < MAX_MEMBERS:
@@ -114,25 +119,25 @@ def related(error: BaseException, depth: int, brief: bool, **fields: object) -> 
     return {name: value for name, value in fields.items() if value}
 
 
-def remote_cause(error: BaseException) -> dict | None:
+def remote_cause(error: BaseException) -> dict[str, Any] | None:
     """Returns the original cause of another call's error, whose __cause__ only shows the remote traceback."""
     return vars(error).get("_failure", {}).get("cause") if type(error.__cause__).__name__ == "RemoteTraceback" else None
 
 
-def nested(error: BaseException, depth: int, brief: bool) -> dict:
+def nested(error: BaseException, depth: int, brief: bool) -> dict[str, Any]:
     own, *bases = class_names(error).decode("utf-8", "ignore").split("\n")
     if brief:
         return related(error, depth, brief, type=own, bases=bases)
     return related(error, depth, brief, type=own, bases=bases, message=bounded(str(error), 4096).decode(), args=arguments(error), attributes=attributes(error))
 
 
-def members_of(error: BaseException) -> tuple:
+def members_of(error: BaseException) -> tuple[Any, ...]:
     """Returns the members of an exception group, built in or from the backport."""
     is_group = any(cls.__name__ == "BaseExceptionGroup" for cls in type(error).__mro__)
     return tuple(error.exceptions) if is_group else ()  # type: ignore
 
 
-def types_in(error: BaseException) -> frozenset:
+def types_in(error: BaseException) -> frozenset[Any]:
     """Returns the type of an exception, and for a group those of everything in it."""
     return frozenset((type(error),)).union(*map(types_in, members_of(error)))
 
@@ -150,7 +155,8 @@ def cut_own_frames(error: BaseException | None) -> None:
             following = tb.tb_next
             while following is not None and following.tb_frame.f_code.co_filename.startswith(OWN):
                 following = following.tb_next
-            tb.tb_next = tb = following
+            tb.tb_next = following
+            tb = following
         error = error.__context__ if error.__cause__ is None else error.__cause__
 
 
@@ -159,7 +165,7 @@ def failure(error: BaseException, max_traceback: int) -> tuple[bytes, bytes, byt
     try:
         message = str(error)
     except Exception as inner:
-        message = "cannot format the error message: %s" % type(inner).__name__
+        message = f"cannot format the error message: {type(inner).__name__}"
     try:
         cut_own_frames(error)
         text = "".join(traceback.format_exception(type(error), error, error.__traceback__))
@@ -168,7 +174,7 @@ def failure(error: BaseException, max_traceback: int) -> tuple[bytes, bytes, byt
     return class_names(error), bounded(message, 4096), bounded(text, max_traceback)
 
 
-def described(error: BaseException) -> dict:
+def described(error: BaseException) -> dict[str, Any]:
     """Returns the Failure of an exception that the function may still catch, so its frames must stay as they are."""
     try:
         frames = [frame for frame in traceback.extract_tb(error.__traceback__) if not frame.filename.startswith((OWN, LOOP))]

@@ -27,10 +27,10 @@ def find_hazard(own: set[int]) -> str:
     if not found:
         return ""
     if len(found) > MAX_NAMED:
-        found[MAX_NAMED:] = ["%d more" % (len(found) - MAX_NAMED)]
+        found[MAX_NAMED:] = [f"{len(found) - MAX_NAMED} more"]
     if len(found) == 1:
-        return "the import leaves %s; create it in an on_start hook instead" % found[0]
-    return "the import leaves %s and %s; create them in an on_start hook instead" % (", ".join(found[:-1]), found[-1])
+        return f"the import leaves {found[0]}; create it in an on_start hook instead"
+    return f"the import leaves {', '.join(found[:-1])} and {found[-1]}; create them in an on_start hook instead"
 
 
 def threads() -> Iterator[str]:
@@ -42,8 +42,8 @@ def threads() -> Iterator[str]:
     names = {thread.native_id: thread.name for thread in threading.enumerate()}
     for thread in others:
         try:
-            with open("/proc/self/task/%d/comm" % thread, errors="replace") as name:
-                yield 'the thread "%s"' % (names.get(thread) or name.read().strip())
+            with open(f"/proc/self/task/{thread}/comm", errors="replace") as name:
+                yield f'the thread "{names.get(thread) or name.read().strip()}"'
         except OSError:
             pass  # it has exited
 
@@ -61,7 +61,7 @@ def opened(own: set[int]) -> Iterator[tuple[int, int, str]]:
     """Yields the number, mode and path of each descriptor of the app."""
     for fd in sorted(set(map(int, os.listdir("/proc/self/fd"))) - own):
         try:
-            yield fd, os.fstat(fd).st_mode, os.readlink("/proc/self/fd/%d" % fd)
+            yield fd, os.fstat(fd).st_mode, os.readlink(f"/proc/self/fd/{fd}")
         except OSError:
             pass  # it was the listing's own
 
@@ -71,7 +71,7 @@ def appends(fd: int, mode: int) -> bool:
 
 
 def is_locked(fd: int) -> bool:
-    with open("/proc/self/fdinfo/%d" % fd) as details:
+    with open(f"/proc/self/fdinfo/{fd}") as details:
         return any(line.startswith("lock:") for line in details)
 
 
@@ -87,9 +87,9 @@ def reopen_files(own: set[int]) -> None:
             continue
         try:
             offset = os.lseek(fd, 0, os.SEEK_CUR)
-            copy = os.open("/proc/self/fd/%d" % fd, flags & ~(os.O_NOFOLLOW | os.O_TMPFILE))
+            copy = os.open(f"/proc/self/fd/{fd}", flags & ~(os.O_NOFOLLOW | os.O_TMPFILE))
         except OSError as error:
-            print("warning: workers share any lock on %s, because it cannot be reopened: %s" % (path, error.strerror), file=sys.stderr)
+            print(f"warning: workers share any lock on {path}, because it cannot be reopened: {error.strerror}", file=sys.stderr)
             continue
         os.lseek(copy, offset, os.SEEK_SET)
         os.dup2(copy, fd, os.get_inheritable(fd))
@@ -99,7 +99,7 @@ def reopen_files(own: set[int]) -> None:
 def descriptors(own: set[int]) -> Iterator[str]:
     for fd, mode, path in opened(own):
         if appends(fd, mode) and is_locked(fd):
-            yield "a lock on the file %s" % path
+            yield f"a lock on the file {path}"
         elif path in STATELESS or appends(fd, mode):
             continue
         elif stat.S_ISSOCK(mode):
@@ -109,7 +109,7 @@ def descriptors(own: set[int]) -> Iterator[str]:
         elif path == "anon_inode:[eventpoll]":
             yield "an event loop"
         else:
-            yield "the open %s %s" % ("device" if stat.S_ISCHR(mode) or stat.S_ISBLK(mode) else "file", path)
+            yield f"the open {'device' if stat.S_ISCHR(mode) or stat.S_ISBLK(mode) else 'file'} {path}"
 
 
 def describe_socket(fd: int) -> str:
@@ -119,8 +119,8 @@ def describe_socket(fd: int) -> str:
     except OSError:
         peer = None
     if isinstance(peer, tuple):
-        return "a connection to %s:%s" % peer[:2]
-    return "a connection to %s" % peer if peer and isinstance(peer, str) else "a socket"
+        return "a connection to {}:{}".format(*peer[:2])
+    return f"a connection to {peer}" if peer and isinstance(peer, str) else "a socket"
 
 
 def shared_memory() -> Iterator[str]:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 class Function:
     """A function of the module, with the information needed to call it."""
 
-    def __init__(self, name: str, function: Callable, actor: type | None = None):
+    def __init__(self, name: str, function: Callable[..., Any], actor: type | None = None):
         self.name, self.function, self.actor = name, function, actor
         self.file: str | None = None  # of a durable function's source code, once it is needed
         self.declared = function  # without an app's hooks
@@ -39,16 +39,16 @@ class Function:
         if self.types is None:
             self.strings = _strings.parameters(function)
 
-    def keep_strings(self, positional: list, named: dict[str, Any], text: bytes, named_at: int = -1) -> None:
+    def keep_strings(self, positional: list[Any], named: dict[str, Any], text: bytes, named_at: int = -1) -> None:
         _strings.keep(self.strings, positional, named, text, named_at)
 
-    def route(self, named: dict[str, Any]) -> dict[str, dict]:
+    def route(self, named: dict[str, Any]) -> dict[str, dict[str, Any]]:
         """Supplies the plugs and output arguments if the call omits them. Their contents are returned with the result."""
-        routed: dict[str, dict] = {route: {} for route in self.routes if route not in named}
+        routed: dict[str, dict[str, Any]] = {route: {} for route in self.routes if route not in named}
         named.update(routed)
         return routed
 
-    def call(self, positional: list, named: dict[str, Any]) -> Any:
+    def call(self, positional: list[Any], named: dict[str, Any]) -> Any:
         try:
             return self.function(*positional, **named)
         except TypeError as error:
@@ -58,7 +58,7 @@ class Function:
     def explain(self, error: TypeError) -> None:
         """Adds the signature to an argument error, which has no frame below the caller's."""
         if error.__traceback__ is not None and error.__traceback__.tb_next is None:
-            error.args = ("%s; the signature is %s" % (error, self.signature),)
+            error.args = (f"{error}; the signature is {self.signature}",)
             vars(error)["_flow_misfit"] = "arguments"
 
     def explain_dict(self, error: AttributeError) -> None:
@@ -75,7 +75,7 @@ class Function:
         except Exception:  # an annotation names what only type checkers import
             return
         if names:
-            error.args = ("%s; argument %s arrives as plain JSON; use elasticcode's @task(convert=True) to convert it to its annotated type" % (error, names[0]),)
+            error.args = (f"{error}; argument {names[0]} arrives as plain JSON; use elasticcode's @task(convert=True) to convert it to its annotated type",)
 
 
 def is_coroutine(value: Any) -> bool:

@@ -13,11 +13,11 @@ if TYPE_CHECKING:
     from typing import Any, Awaitable, Sized
 
 
-class Job(asyncio.Future):
+class Job(asyncio.Future):  # type: ignore[type-arg]
     """The value and the exception of an awaitable. A cancellation goes to the task that awaits it."""
 
-    awaitable: Awaitable
-    task: asyncio.Task
+    awaitable: Awaitable[Any]
+    task: asyncio.Task[Any]
 
     def cancel(self, *_: Any, **__: Any) -> bool:
         self.get_loop().call_soon(lambda: self.done() or self.task.cancel())  # after the job has started
@@ -29,10 +29,10 @@ class HookTask:
         """entered holds the hooks that are suspended at their yield. The task exits when there are none."""
         self.entered = entered
         self.jobs: deque[Job] = deque()
-        self.task: asyncio.Task | None = None
-        self.wakeup: asyncio.Future | None = None
+        self.task: asyncio.Task[Any] | None = None
+        self.wakeup: asyncio.Future[Any] | None = None
 
-    async def run(self, awaitable: Awaitable) -> tuple[Any, BaseException | None]:
+    async def run(self, awaitable: Awaitable[Any]) -> tuple[Any, BaseException | None]:
         """Passes an awaitable to the task, and returns its value and its exception."""
         if self.task is None or self.task.done():
             self.task = asyncio.create_task(self.serve())

@@ -21,15 +21,15 @@ if TYPE_CHECKING:
     Wait = Callable[[Any], Any]  # runs a coroutine in the worker's event loop
 
 
-def registered(name: str) -> list[Callable]:
+def registered(name: str) -> list[Callable[..., Any]]:
     return getattr(sys.modules.get("elasticcode._lifecycle"), name, [])
 
 
-def is_async(function: Callable) -> bool:
+def is_async(function: Callable[..., Any]) -> bool:
     return inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
 
 
-def is_generator(function: Callable) -> bool:
+def is_generator(function: Callable[..., Any]) -> bool:
     function = inspect.unwrap(function)
     return inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
 
@@ -66,13 +66,13 @@ class HookStack(ExitStack):
         await manager.__aenter__()
         self.entered.append(manager)
 
-    async def exit_async(self, manager: Any, error: tuple) -> bool:
+    async def exit_async(self, manager: Any, error: tuple[Any, ...]) -> bool:
         if manager not in self.entered:
             return False
         self.entered.remove(manager)
         return await manager.__aexit__(*error)
 
-    def complete(self, awaitable: Awaitable) -> Any:
+    def complete(self, awaitable: Awaitable[Any]) -> Any:
         """Awaits in the worker's event loop, and returns the value."""
         try:
             if self.task is None:
@@ -89,7 +89,7 @@ def start(exits: ExitStack, wait: Wait) -> None:
     """Runs the on_start hooks in one context, and copies their variables into the one that calls start from."""
     context = copy_context()
 
-    def run(function: Callable, *args: Any) -> Any:
+    def run(function: Callable[..., Any], *args: Any) -> Any:
         value = context.run(function, *args)
         return wait(await_in(context, value)) if is_coroutine(value) else value
 
@@ -107,7 +107,7 @@ def start(exits: ExitStack, wait: Wait) -> None:
     adopt(context)
 
 
-def django_hooks(function: Callable) -> list[Callable]:
+def django_hooks(function: Callable[..., Any]) -> list[Callable[..., Any]]:
     if not needs_threads():
         return []
     from .django_threads import async_query_thread, query_thread
@@ -116,7 +116,7 @@ def django_hooks(function: Callable) -> list[Callable]:
     return [async_query_thread if in_loop else query_thread]
 
 
-def wrap(function: Callable, own: list[Callable], wait: Wait) -> Callable:
+def wrap(function: Callable[..., Any], own: list[Callable[..., Any]], wait: Wait) -> Callable[..., Any]:
     """Returns a function of the same kind that runs inside the hooks. own are the loader's hooks."""
     hooks = django_hooks(function) + own + registered("AROUND")
     if not hooks:
@@ -133,7 +133,7 @@ def wrap(function: Callable, own: list[Callable], wait: Wait) -> Callable:
     async def enter_all_async(stack: AsyncExitStack) -> None:
         call = this_call()
         for factory in factories:
-            manager = factory(call)
+            manager: Any = factory(call)
             if hasattr(manager, "__enter__"):
                 stack.enter_context(manager)
             else:

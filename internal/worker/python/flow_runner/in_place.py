@@ -16,11 +16,15 @@ from importlib.util import decode_source, source_hash
 from io import FileIO
 from types import CodeType
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 CHECKSUM_SIZE = 8
-SUFFIX = ".%s.opt-%d" % (sys.implementation.cache_tag, sys.flags.optimize)
+SUFFIX = f".{sys.implementation.cache_tag}.opt-{sys.flags.optimize}"
 
 
-def install(save: dict) -> None:
+def install(save: dict[str, Any]) -> None:
     """Runs before the user's code is imported."""
     foreign = tuple(os.path.join(folder, "") for folder in (*save["private"], os.path.dirname(os.__file__)))
     root, temporary = os.path.join(save["root"], ""), os.path.join(os.environ.get("TMPDIR") or "/tmp", "")
@@ -50,7 +54,7 @@ def install(save: dict) -> None:
         linecache.cache[self.path] = (len(source), None, lines, self.path)  # for inspect and tracebacks
         return code
 
-    SourceFileLoader.get_code = get_code  # type: ignore[method-assign]
+    SourceFileLoader.get_code = get_code  # type: ignore[assignment, method-assign]
 
 
 def compiled(loader: SourceFileLoader, source: bytes, entry: str) -> CodeType:
@@ -75,7 +79,7 @@ def read(path: str) -> bytes | None:
 
 
 def write(path: str, data: bytes) -> None:
-    part = "%s.%d.%d.part" % (path, os.getpid(), get_ident())
+    part = f"{path}.{os.getpid()}.{get_ident()}.part"
     try:
         os.makedirs(os.path.dirname(path), exist_ok=True)
         with open(part, "wb") as file:

@@ -30,19 +30,19 @@ class Fetched(Source):
     def __init__(self, directory: str):
         self.directory = directory
 
-    def path(self, handle: dict) -> str:
+    def path(self, handle: dict[str, Any]) -> str:
         return os.path.join(self.directory, handle[BLOB][-64:]) if self.directory else ""
 
-    def is_available(self, handle: dict) -> bool:
+    def is_available(self, handle: dict[str, Any]) -> bool:
         return os.path.exists(self.path(handle))
 
-    def open(self, handle: dict) -> BinaryIO:
+    def open(self, handle: dict[str, Any]) -> BinaryIO:
         try:
             return open(self.path(handle), "rb")
         except FileNotFoundError:
             return remote().open(handle)
 
-    def buffer(self, handle: dict) -> Any:
+    def buffer(self, handle: dict[str, Any]) -> Any:
         if handle["size"] < MIN_MAPPED or len(MAPPED) >= MAX_MAPPED:
             return super().buffer(handle)
         try:
@@ -53,7 +53,7 @@ class Fetched(Source):
         MAPPED.add(memory)
         return memory
 
-    def copy(self, handle: dict, path: Path) -> None:
+    def copy(self, handle: dict[str, Any], path: Path) -> None:
         try:
             shutil.copyfile(self.path(handle), path)
         except (FileNotFoundError, shutil.SpecialFileError):
@@ -66,7 +66,7 @@ def remote() -> Source:
     return Remote()
 
 
-def revive_arguments(values: list, function: Function, directory: str) -> list:
+def revive_arguments(values: list[Any], function: Function, directory: str) -> list[Any]:
     """Decodes the tags in a list of positional arguments that ends with a dict of the named ones.
 
     In edition 2, all blobs become references, which the function's types then load.

@@ -16,4 +16,4 @@ def with_limits(entry: dict[str, Any], everything: bool) -> dict[str, Any]:
     own = [setting["value"] for setting in settings if setting.get("name") == "shared_limit"]
     declared = getattr(sys.modules.get("elasticcode._limits"), "DECLARED", ())
     texts = sorted(json.dumps(each, separators=(",", ":")) for each in declared if everything or each["name"] in own)
-    return dict(entry, settings=[*settings, {"name": "limits", "value": "[%s]" % ",".join(texts)}]) if texts else entry
+    return dict(entry, settings=[*settings, {"name": "limits", "value": f"[{','.join(texts)}]"}]) if texts else entry

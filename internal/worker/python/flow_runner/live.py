@@ -27,7 +27,7 @@ class Live:
         size = os.fstat(fd).st_size
         self.memory = mmap.mmap(fd, size)
         os.close(fd)
-        self.numbers = memoryview(self.memory)[: HEAD].cast("Q")
+        self.numbers = memoryview(self.memory)[:HEAD].cast("Q")
         self.size = size - HEAD - FIRST - PROGRESS
         self.first = HEAD + self.size
         self.report = size - PROGRESS + 3 * 8  # the report's offset

@@ -15,10 +15,14 @@ from .module_manifest import describe_module
 from .modules import Module
 from .project import check_package, has_table
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 IMPORT_FAILED = 70  # an exit status, as in runner.py
 
 
-def load(hello: dict) -> App | Module:
+def load(hello: dict[str, Any]) -> App | Module:
     """Imports the code. If the first frame asks for a manifest, it writes that to a file."""
     sys.path[0:1] = hello["paths"]
     sys.path.append(os.path.join(OWN, "packages"))
@@ -49,11 +53,13 @@ def module_manifest(code: Module) -> bytes:
         if any(s.get("unread") for s in functions[name]) if name in functions else "." in name:  # a computed setting, or an inherited method
             functions[name] = f["settings"]
     methods = {f["name"]: {"kind": f["kind"], "state_schema": f.get("state_schema")} for f in imported["functions"] if "kind" in f}
-    return json.dumps({
-        "functions": [{"name": name, "settings": settings, **methods.get(name, {})} for name, settings in functions.items()],
-        "sockets": [{"name": "%s.%s" % (code.name, name), "socket": {"function": name}} for name in functions],
-        "warnings": imported["warnings"],
-    }).encode()
+    return json.dumps(
+        {
+            "functions": [{"name": name, "settings": settings, **methods.get(name, {})} for name, settings in functions.items()],
+            "sockets": [{"name": f"{code.name}.{name}", "socket": {"function": name}} for name in functions],
+            "warnings": imported["warnings"],
+        }
+    ).encode()
 
 
 def print_failure(error: BaseException) -> None:

@@ -72,12 +72,12 @@ def describe(record: Any, standard: set[str]) -> bytes:
         members, room = [], MAX_FIELDS
         for name, value in list(vars(record).items()):
             if name not in standard:
-                member = "%s:%s" % (json.dumps(str(name)), encode(value))
+                member = f"{json.dumps(str(name))}:{encode(value)}"
                 if len(member) < room:
                     members.append(member)
                     room -= len(member) + 1
-        fields = ",{%s}" % ",".join(members) if members else ""
-        return ("[%d,%d,%s%s]" % (record.created * 1e6, record.levelno, json.dumps(record.name), fields)).encode()
+        fields = ",{" + ",".join(members) + "}" if members else ""
+        return f"[{int(record.created * 1e6)},{int(record.levelno)},{json.dumps(record.name)}{fields}]".encode()
     except Exception:  # a mark must not make logging fail
         return b""
 
@@ -95,7 +95,7 @@ def stand_in(value: Any) -> str:
     kind = type(value)
     if kind.__module__.partition(".")[0] in ("datetime", "decimal", "uuid", "pathlib", "ipaddress") or issubclass(kind, BaseException):
         return str(value)
-    return "<%s>" % kind.__name__
+    return f"<{kind.__name__}>"
 
 
 def marked(data: bytes) -> bytes:

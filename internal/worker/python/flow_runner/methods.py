@@ -16,7 +16,7 @@ STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
 POSITIONAL_ONLY, POSITIONAL_OR_KEYWORD = 0, 1  # as in flow.v1.ArgumentKind
 
 
-def public_methods(cls: type) -> dict[str, Callable]:
+def public_methods(cls: type) -> dict[str, Callable[..., Any]]:
     """Returns a class's public methods by their stored names, without properties, static methods and class methods."""
     members = {name: (base, value) for base in reversed(cls.__mro__) for name, value in vars(base).items()}
     names = getattr(cls, "__actor_names__", {})
@@ -29,24 +29,24 @@ def is_library(base: type) -> bool:
     return base.__module__.partition(".")[0] == "pydantic" or file.startswith(STANDARD_LIBRARY) and "-packages" + os.sep not in file
 
 
-def kind_of(name: str, method: Callable) -> str:
+def kind_of(name: str, method: Callable[..., Any]) -> str:
     """Returns a method's FunctionKind. It repeats the parser's checks, which do not see other modules."""
     durable, readonly = getattr(method, "__durable__", None) is True, getattr(method, "__readonly__", None) is True
     if is_generator(method):
-        raise TypeError("%s cannot be a generator, because it is an actor's method; return a value instead of using yield" % name)
+        raise TypeError(f"{name} cannot be a generator, because it is an actor's method; return a value instead of using yield")
     if durable and readonly:
-        raise TypeError("%s cannot be both @readonly and @durable" % name)
+        raise TypeError(f"{name} cannot be both @readonly and @durable")
     if durable:
         check_async(name, method)
     return "FUNCTION_DURABLE_METHOD" if durable else "FUNCTION_READONLY_METHOD" if readonly else "FUNCTION_METHOD"
 
 
-def check_async(name: str, function: Callable) -> None:
+def check_async(name: str, function: Callable[..., Any]) -> None:
     if not inspect.iscoroutinefunction(inspect.unwrap(function)):
-        raise TypeError("%s is @durable, so it must be defined with async def" % name)
+        raise TypeError(f"{name} is @durable, so it must be defined with async def")
 
 
-def settings_of(cls: type, method: Callable) -> dict[str, Any]:
+def settings_of(cls: type, method: Callable[..., Any]) -> dict[str, Any]:
     """Returns the settings of a method's socket. The method's own override those of its class."""
     own = {name: value for name, value in getattr(method, "__task__", {}).items() if name != "name" and value is not None}
     return {**{name: value for name, value in vars(cls).get("__actor_settings__", {}).items() if name != "names"}, **own}
@@ -55,9 +55,9 @@ def settings_of(cls: type, method: Callable) -> dict[str, Any]:
 def with_actor_id(name: str, parameters: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Replaces self with actor_id in a method's parameters."""
     if not parameters:
-        raise TypeError("%s needs self as its first parameter" % name)
+        raise TypeError(f"{name} needs self as its first parameter")
     if any(parameter["name"] == "actor_id" for parameter in parameters):
-        raise TypeError("%s cannot have a parameter named actor_id, which is reserved; to get the actor's ID, use this_call().actor_id" % name)
+        raise TypeError(f"{name} cannot have a parameter named actor_id, which is reserved; to get the actor's ID, use this_call().actor_id")
     others = parameters[1:] if parameters[0]["kind"] <= POSITIONAL_OR_KEYWORD else parameters  # a decorator's *args includes self
     kind = POSITIONAL_ONLY if others and others[0]["kind"] == POSITIONAL_ONLY else POSITIONAL_OR_KEYWORD
     return [{"name": "actor_id", "kind": kind, "type": "str | int"}, *others]

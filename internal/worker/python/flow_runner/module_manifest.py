@@ -23,7 +23,7 @@ OLD_PACKAGE = "actor %s has no inherited methods or computed settings, because t
 
 def describe_module(module: ModuleType) -> bytes:
     """Returns a manifest without sockets. The node merges it into the parser's."""
-    manifest: dict[str, list] = {"functions": [], "warnings": check_declarations(module, "module")}
+    manifest: dict[str, list[Any]] = {"functions": [], "warnings": check_declarations(module, "module")}
     for name, value in list(vars(module).items()):
         if issubclass(type(value), type):
             if "__actor_name__" in vars(value) and value.__module__ == module.__name__ and value.__name__ == name:
@@ -36,12 +36,12 @@ def describe_module(module: ModuleType) -> bytes:
     return json.dumps(manifest).encode()
 
 
-def add_actor(manifest: dict[str, list], cls: type) -> None:
+def add_actor(manifest: dict[str, list[Any]], cls: type) -> None:
     if "__actor_settings__" not in vars(cls):
         manifest["warnings"].append(OLD_PACKAGE % cls.__name__)
         return
     for attribute, method in methods.public_methods(cls).items():
-        name = "%s.%s" % (vars(cls)["__actor_name__"], attribute)
+        name = f"{vars(cls)['__actor_name__']}.{attribute}"
         entry: dict[str, Any] = {"name": name, "kind": methods.kind_of(name, method), "doc": (inspect.getdoc(method) or "")[:MAX_DOC]}
         entry.update(parameters=methods.with_actor_id(name, parameters(method)), settings=reported(name, methods.settings_of(cls, method)))
         describe_types(manifest, entry, method, cls)

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 class Module:
     """The imported module that the node's first frame specifies."""
 
-    def __init__(self, hello: dict):
+    def __init__(self, hello: dict[str, Any]):
         self.name: str = hello["module"]
         self.functions: dict[str, Function] = {}
         self.wait: Any = None  # runs a coroutine; None if hooks do not run
@@ -33,7 +33,7 @@ class Module:
         elif "elasticcode" in sys.modules and (_edition.own() >= 3 or _edition.warns()):
             from .project import check_declarations
 
-            sys.stderr.writelines("warning: %s\n" % warning for warning in check_declarations(self.module, "module"))
+            sys.stderr.writelines(f"warning: {warning}\n" for warning in check_declarations(self.module, "module"))
         for o in hello.get("overrides", ()):
             # An override runs in the module's namespace, so that it sees the same names as the function that
             # it replaces.
@@ -72,7 +72,7 @@ class Module:
             function.function = hooks.wrap(function.function, [], self.wait)
         return function
 
-    def around_step(self, closure: Callable) -> Callable:
+    def around_step(self, closure: Callable[..., Any]) -> Callable[..., Any]:
         """Puts the closure of a step inside the around_call hooks."""
         if self.wait is None:
             return closure
@@ -85,7 +85,7 @@ class Module:
 
         found = find_actor(self.module, name)
         if found is None:
-            raise AttributeError("module %s has no actor %s" % (self.name, name))
+            raise AttributeError(f"module {self.name} has no actor {name}")
         return found
 
     def find(self, name: str, in_context: bool = False) -> Function:
@@ -105,10 +105,10 @@ class Module:
             return found
         function = getattr(self.module, name, None)
         if not in_context and getattr(function, "__durable__", None) is True:
-            raise AttributeError("%s was not deployed as a durable function; import the @durable decorator directly from elasticcode, and deploy again" % name)
+            raise AttributeError(f"{name} was not deployed as a durable function; import the @durable decorator directly from elasticcode, and deploy again")
         if not callable(function):
             there = sorted(n for n, f in vars(self.module).items() if callable(f) and not n.startswith("_"))
-            raise AttributeError("module %s has no function %s; available: %s" % (self.name, name, ", ".join(there)))
+            raise AttributeError(f"module {self.name} has no function {name}; available: {', '.join(there)}")
         found = self.functions[name] = self.hooked(Function(name, function))
         return found
 
@@ -119,7 +119,7 @@ def load(name: str, path: str) -> ModuleType:
         return importlib.import_module(name)
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
-        raise ImportError("%s is not a Python file" % path)
+        raise ImportError(f"{path} is not a Python file")
     module = importlib.util.module_from_spec(spec)
     sys.modules[name] = module
     spec.loader.exec_module(module)

@@ -47,7 +47,7 @@ def spell(value: Any, comma: str, colon: str) -> str:
     if isinstance(value, Verbatim):
         return value.text
     if isinstance(value, dict):
-        return "{%s}" % comma.join(spell(key, comma, colon) + colon + spell(inner, comma, colon) for key, inner in value.items())
+        return f"{{{comma.join(spell(key, comma, colon) + colon + spell(inner, comma, colon) for key, inner in value.items())}}}"
     if isinstance(value, (list, tuple)):
-        return "[%s]" % comma.join(spell(inner, comma, colon) for inner in value)
+        return f"[{comma.join(spell(inner, comma, colon) for inner in value)}]"
     return json.dumps(value, ensure_ascii=False)

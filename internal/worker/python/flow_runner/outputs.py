@@ -18,13 +18,13 @@ IOV_MAX = 1024
 MAX_BLOCKING = 8 << 20  # bytes of files that a result sends from the event loop of concurrent calls
 
 
-class Artifacts(dict):
+class Artifacts(dict):  # type: ignore[type-arg]
     """The handles of a call's artifacts, by name. Each addition is sent immediately, so that it survives a crash."""
 
-    def __init__(self, write: Callable[[list], None], seq: int):
+    def __init__(self, write: Callable[[list[Any]], None], seq: int):
         self.write, self.seq = write, seq
 
-    def __setitem__(self, name: str, handle: dict) -> None:
+    def __setitem__(self, name: str, handle: dict[str, Any]) -> None:
         with SEND_LOCK:
             super().__setitem__(name, handle)
             text = json.dumps(self, separators=(",", ":")).encode()
@@ -44,14 +44,14 @@ class Outputs:
         self.shared: list[Any] = []  # the BatchDirectory of each batch that the call has joined
         self.closed = False
 
-    def store(self, contents: list, in_result: bool = False) -> list[str]:
+    def store(self, contents: list[Any], in_result: bool = False) -> list[str]:
         """Sends instances of _codec.Content to the node, and returns their URLs. Raises ValueError if that fails."""
         if not self.runner.hello.get("blobs"):
             raise ValueError(UPGRADE)
         postpones = in_result and self.shares_loop and sum(content.size for content in contents if content.path) > MAX_BLOCKING
         urls = []
         for content, number in zip(contents, self.numbers):
-            urls.append("new:%d" % number)
+            urls.append(f"new:{number}")
             if postpones and content.path:
                 self.postponed.append((number, content))
             else:
@@ -70,7 +70,7 @@ class Outputs:
             with SEND_LOCK:
                 self.write([BLOB_FRAME.pack(BLOB_FRAME.size - 4 + size, BLOB, self.seq, number, not left), *chunk])
 
-    def write(self, frame: list) -> None:
+    def write(self, frame: list[Any]) -> None:
         """Sends a frame. The caller holds SEND_LOCK."""
         if self.closed:
             raise ValueError("a file or other binary data cannot be stored after the call has ended")
@@ -98,7 +98,7 @@ class Outputs:
             directory.release()
 
 
-def write_buffers(buffers: list) -> None:
+def write_buffers(buffers: list[Any]) -> None:
     at = 0
     while at < len(buffers):
         written = os.writev(ANSWERS, buffers[at : at + IOV_MAX])

@@ -58,7 +58,7 @@ class Ownership:
         self.warned.add(line)
         folders = [os.path.join(each, "") for each in sys.path if each]
         file = min((line[0][len(folder) :] for folder in folders if line[0].startswith(folder)), key=len, default=line[0])
-        text = "%s:%d: an asyncio task that outlives its call %s, so it may act for the wrong call; wrap the callback with bind_call()" % (file[-MAX_PATH:], line[1], action)
+        text = f"{file[-MAX_PATH:]}:{line[1]}: an asyncio task that outlives its call {action}, so it may act for the wrong call; wrap the callback with bind_call()"
         data = text.encode(errors="replace")
         send(OUTPUT_FRAME.pack(1 + len(data), WARNING) + data)
 

@@ -7,6 +7,10 @@ import os
 import struct
 from _thread import allocate_lock  # threading is slow to import
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 REQUESTS, ANSWERS = 3, 4
 MAX_FRAME = (64 << 20) + (1 << 20)
 PIPE = 64 << 10  # a pipe's capacity in bytes
@@ -76,7 +80,7 @@ def receive(data: bytes) -> bytes:
             data = b"".join(chunks)
             (length,) = LENGTH.unpack_from(data)
             if length > MAX_FRAME:
-                raise SystemExit("internal error: the node sent a frame of %d bytes, which is not a valid size" % length)
+                raise SystemExit(f"internal error: the node sent a frame of {length} bytes, which is not a valid size")
             chunks, size = [data], 4 + length
             if have >= size:
                 return data
@@ -87,11 +91,11 @@ def receive(data: bytes) -> bytes:
         have += len(chunk)
 
 
-def read_hello() -> dict:
+def read_hello() -> dict[str, Any]:
     size = LENGTH.unpack(read_exactly(4))[0]
     frame = read_exactly(size)
     if frame[0] != HELLO:
-        raise SystemExit("internal error: the node's first frame has the unexpected type %d" % frame[0])
+        raise SystemExit(f"internal error: the node's first frame has the unexpected type {frame[0]}")
     return json.loads(frame[1:])
 
 

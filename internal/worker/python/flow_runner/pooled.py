@@ -71,8 +71,8 @@ class PooledCall(Call):
     error: Exception | None = None  # why it cannot run
     thread = 0  # the thread that is running its code, and may be interrupted
     refused = False  # it is overdue
-    inner: asyncio.Task | None = None  # the coroutine that its thread waits for
-    jobs: set[Future] | None = None  # what it has passed to other threads
+    inner: asyncio.Task[Any] | None = None  # the coroutine that its thread waits for
+    jobs: set[Future[Any]] | None = None  # what it has passed to other threads
     writes = 0  # output frames since the last timer
 
     def tell_soon(self) -> None:
@@ -90,12 +90,12 @@ class PooledCall(Call):
         self.writes = 0
         super().send_output()
 
-    def track(self, job: Future) -> None:
+    def track(self, job: Future[Any]) -> None:
         jobs = vars(self).setdefault("jobs", set())
         jobs.add(job)
         job.add_done_callback(jobs.discard)
 
-    def interruptible(self, function: Callable, *args: Any) -> Any:
+    def interruptible(self, function: Callable[..., Any], *args: Any) -> Any:
         """Calls a function in a thread. A cancellation raises its exception in here, or not at all."""
         try:
             self.thread = get_ident()
@@ -114,7 +114,7 @@ def receive_exception() -> None:
     """Does nothing. Calling a Python function delivers a pending exception."""
 
 
-def call_in(call: PooledCall, tags: Any, function: Callable, /, *args: Any, **named: Any) -> Any:
+def call_in(call: PooledCall, tags: Any, function: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
     """Runs a job of a thread pool on behalf of a call."""
     token, bound = CURRENT.set(call), flow_runner.bound_tags.set(tags)
     try:
@@ -126,10 +126,10 @@ def call_in(call: PooledCall, tags: Any, function: Callable, /, *args: Any, **na
 
 def follow_thread_pools() -> None:
     """Makes the jobs of a ThreadPoolExecutor belong to the call that submits them."""
-    previous = ThreadPoolExecutor.submit
+    previous: Callable[..., Future[Any]] = ThreadPoolExecutor.submit
 
     @functools.wraps(previous)
-    def submit(pool: ThreadPoolExecutor, function: Callable, /, *args: Any, **named: Any) -> Future:
+    def submit(pool: ThreadPoolExecutor, function: Callable[..., Any], /, *args: Any, **named: Any) -> Future[Any]:
         call = CURRENT.get()
         if not isinstance(call, PooledCall) or type(pool).__name__ == "InterpreterPoolExecutor":  # it pickles its jobs
             return previous(pool, function, *args, **named)
@@ -199,7 +199,7 @@ class PooledRunner(ConcurrentRunner):
 
     # Starting calls
 
-    def begin(self, request: tuple, data: bytes, at: int, end: int) -> None:
+    def begin(self, request: tuple[Any, ...], data: bytes, at: int, end: int) -> None:
         """Queues a call."""
         arguments = at + request[4]
         target = self.targets.get(data[at:arguments]) or self.new_target(data[at:arguments])
@@ -436,15 +436,15 @@ class PooledRunner(ConcurrentRunner):
             try:
                 self.runner.outputs[call.seq].flush()
             except Exception as error:
-                raise BadResult("result cannot be sent: %s" % error) from None
+                raise BadResult(f"result cannot be sent: {error}") from None
         if self.runner.submits():
             self.runner.flush()
 
-    def wait_in_thread(self, coroutine: Coroutine) -> Any:
+    def wait_in_thread(self, coroutine: Coroutine[Any, Any, Any]) -> Any:
         """Runs a coroutine in the event loop, to which the app's connections are bound, and blocks until it has ended."""
         call: Any = CURRENT.get()
         cleans_up = call.interrupted
-        started: list[asyncio.Task] = []
+        started: list[asyncio.Task[Any]] = []
         running = allocate_lock()  # an interruption could leave the lock of a Future held
         running.acquire()
 

@@ -21,7 +21,8 @@ class Log:
 
     def __init__(self, bound: int, live: Live):
         self.half, self.live = (bound - len(LEFT_OUT) - 20) // 2, live
-        self.bound, self.seq = bound, None  # seq is None between calls
+        self.bound = bound
+        self.seq: int | None = None  # None between calls
         self.clear()
 
     def clear(self) -> None:
@@ -33,7 +34,7 @@ class Log:
         if not data:
             return
         size = self.size
-        self.live.add(self.seq, size, data)
+        self.live.add(self.seq, size, data)  # type: ignore[arg-type]
         self.parts.append(data)
         self.size = size = size + len(data)
         if size > self.full:
@@ -79,7 +80,7 @@ def whole_lines(begin: bytes, end: bytes) -> tuple[bytes, bytes]:
 class Printed(io.TextIOBase):
     """Replaces sys.stdout or sys.stderr."""
 
-    encoding, errors, newlines, closed = "utf-8", "backslashreplace", None, False  # type: ignore
+    encoding, errors, newlines, closed = "utf-8", "backslashreplace", None, False
     line_buffering, write_through, mode = True, True, "w"
 
     def __init__(self, log: Log, fd: int, name: str):
@@ -115,7 +116,7 @@ class Printed(io.TextIOBase):
 class PrintedBytes(io.BufferedIOBase):
     """The buffer of a Printed, for code that prints bytes."""
 
-    closed, mode = False, "wb"  # type: ignore
+    closed, mode = False, "wb"
     divert: Callable[[bytes], None] | None = None  # receives the output that belongs to no call
 
     def __init__(self, log: Log, fd: int, name: str):

@@ -41,7 +41,7 @@ class Probes:
         probe.types = None
         return probe
 
-    def describe(self, name: str) -> dict | None:
+    def describe(self, name: str) -> dict[str, Any] | None:
         """Returns what flowcli must know before it runs a function, or None if the function does not exist."""
         try:
             found = self.code.find(name, in_context=True)
@@ -55,14 +55,17 @@ class Probes:
         else:
             kind = "FUNCTION_GENERATOR" if hooks.is_generator(function) else "FUNCTION_PLAIN"
         while getattr(function, "__converts__", None) is function:
-            function = function.__wrapped__
+            function = function.__wrapped__  # type: ignore[union-attr]
         inner = function if hasattr(function, "__webhook__") else inspect.unwrap(function)
         parameters = apps.parameters(inner)
         if inner is not function:  # its decorator may supply any argument
             parameters = [dict(parameter, has_default=True) for parameter in parameters]
         if found.actor is not None:
             parameters = methods.with_actor_id(name, parameters)
-        return {"function": {"kind": kind, "parameters": parameters, "state_schema": found.actor and state_schema(found.actor)}, "pure": getattr(found.declared, "__pure__", None) is True}
+        return {
+            "function": {"kind": kind, "parameters": parameters, "state_schema": found.actor and state_schema(found.actor)},
+            "pure": getattr(found.declared, "__pure__", None) is True,
+        }
 
     def misfit(self, name: str, kind: str, text: str) -> str:
         """Returns why arguments do not have their declared types, or "". It does not read stored blobs."""

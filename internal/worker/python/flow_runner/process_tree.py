@@ -46,7 +46,7 @@ def send(pid: int, number: int) -> bool:
 
 def is_running(pid: int) -> bool:
     try:
-        with open("/proc/%d/stat" % pid, "rb") as status:
+        with open(f"/proc/{pid}/stat", "rb") as status:
             return not status.read().rpartition(b") ")[2].startswith(b"Z")
     except OSError:
         return send(pid, 0)
@@ -56,8 +56,8 @@ def children(pid: int) -> list[int]:
     found: list[str] = []
     with suppress(OSError):
         if os.path.exists("/proc/thread-self/children"):
-            for thread in os.listdir("/proc/%d/task" % pid):
-                with suppress(OSError), open("/proc/%d/task/%s/children" % (pid, thread)) as listing:
+            for thread in os.listdir(f"/proc/{pid}/task"):
+                with suppress(OSError), open(f"/proc/{pid}/task/{thread}/children") as listing:
                     found += listing.read().split()
         else:  # macOS, and some Linux kernels
             found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()

@@ -37,6 +37,6 @@ def check_package(bundled: str) -> None:
     folder = os.path.dirname(spec.origin or "") if spec else bundled
     if not folder.startswith(bundled) and not os.path.exists(os.path.join(folder, "_values", FIRST_MODULES[edition])):
         raise ImportError(
-            "the elasticcode package in %s is too old for edition %s; remove it from the project, because workers provide "
-            "the package, or set edition = %d in [tool.elasticcode]" % (folder, edition, int(edition) - 1)
+            f"the elasticcode package in {folder} is too old for edition {edition}; remove it from the project, because workers provide "
+            f"the package, or set edition = {int(edition) - 1} in [tool.elasticcode]"
         )

@@ -70,27 +70,27 @@ class Results:
                 writer.blobs = blobs
                 text, encoder = writer.write(value), writer.blobs
         except RecursionError:
-            raise BadResult("%s is nested too deeply for JSON, or contains itself" % what) from None
+            raise BadResult(f"{what} is nested too deeply for JSON, or contains itself") from None
         except Unwritable as error:
-            raise BadResult("%s%s %s" % (what, error.where, error.why)) from None
+            raise BadResult(f"{what}{error.where} {error.why}") from None
         except (TypeError, ValueError) as error:
-            raise BadResult("%s is not JSON: %s" % (what, error)) from None
+            raise BadResult(f"{what} is not JSON: {error}") from None
         try:
             data = text.encode()
         except UnicodeEncodeError:  # a lone surrogate: only its escape is valid UTF-8
             data = json.dumps(value if type(value) is str else json.loads(text), separators=(",", ":")).encode()
         if len(data) > self.bound:
-            raise BadResult("%s is too large: %d bytes of JSON (limit %d)" % (what, len(data), self.bound))
+            raise BadResult(f"{what} is too large: {len(data)} bytes of JSON (limit {self.bound})")
         if encoder is not blobs and encoder is not None and encoder.contents:
             outputs = flow_runner.current_outputs()
             try:
                 if outputs is not None:  # a forked child sends no result
                     data = encoder.resolve(data.decode(), outputs.store(encoder.contents, in_result=True)).encode()
             except ValueError as error:
-                raise BadResult("%s cannot be sent: %s" % (what, error)) from None
+                raise BadResult(f"{what} cannot be sent: {error}") from None
         return data
 
-    def store(self, contents: list) -> list[str]:
+    def store(self, contents: list[Any]) -> list[str]:
         """Sends the new blobs of a Draft to the node, and returns their URLs."""
         outputs = flow_runner.current_outputs()
         if outputs is None:
@@ -100,7 +100,9 @@ class Results:
     def together(self, *texts: bytes) -> None:
         size = sum(map(len, texts))
         if size > self.bound:
-            raise BadResult("the call produced too much data: its result, its output and the values that it forwards to other functions add up to %d bytes of JSON (limit %d)" % (size, self.bound))
+            raise BadResult(
+                f"the call produced too much data: its result, its output and the values that it forwards to other functions add up to {size} bytes of JSON (limit {self.bound})"
+            )
 
 
 class ResultWriter(Writer):
@@ -134,5 +136,7 @@ class ResultWriter(Writer):
             return
         if problem not in HINTS:
             HINTS.add(problem)
-            print("hint: %s (%s) was converted to JSON, which %s; to send it in binary form, use @task(binary=True) or blob()"
-                  % (self.what + self.where(), type(value).__name__, problem), file=sys.stderr)
+            print(
+                f"hint: {self.what + self.where()} ({type(value).__name__}) was converted to JSON, which {problem}; to send it in binary form, use @task(binary=True) or blob()",
+                file=sys.stderr,
+            )

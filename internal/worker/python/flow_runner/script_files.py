@@ -80,7 +80,7 @@ class ScriptFiles:
             text = dumps(to_tags(value))
             return encoder.resolve(text, self.outputs.store(encoder.contents)) if encoder.contents else text
         except (OSError, ValueError) as error:
-            raise BadResult("result cannot be sent: %s" % error) from None
+            raise BadResult(f"result cannot be sent: {error}") from None
 
     def store_artifacts(self) -> None:
         """Stores the files in $FLOW_ARTIFACTS. A slash in a file's relative path becomes an underscore in its name."""
@@ -95,7 +95,7 @@ class ScriptFiles:
                 text = json.dumps(encoder.artifact(name, file, self.outputs.artifacts))
                 self.outputs.artifacts[name] = json.loads(encoder.resolve(text, self.outputs.store(encoder.contents)))
         except (OSError, ValueError) as error:
-            raise BadResult("cannot store the artifacts: %s" % error) from None
+            raise BadResult(f"cannot store the artifacts: {error}") from None
 
     def keep_if_empty(self) -> None:
         """Leaves unused directories for the next call. Otherwise Outputs.close() removes them."""

@@ -37,7 +37,9 @@ OVERRIDES = "overrides.sh"  # in the worker's directory
 RESERVED = re.compile(
     r"(BASH|LD_|FLOW_|PYTHON|PERL|RUBY|LUA_|GIT_(CONFIG|SSH|EX|ASKPASS|PROXY|SSL|TEMPLATE|TRACE)|SSH_ASKPASS|SSL_CERT|OPENSSL_|CURL_|XDG_|GLIBC_).*"
     r"|(?i:npm_config_.*|(https?|all|no|ftp)_proxy)|(NODE|TAR|_JAVA|JAVA_TOOL|JDK_JAVA)_OPTIONS|(|CD|CLASS|LOC|NLS|NODE_|GCONV_)PATH"
-    r"|HOME|SHELL|SHELLOPTS|IFS|PS4|ZDOTDIR|TMPDIR|WGETRC|POSIXLY_CORRECT|TRACEPARENT", re.DOTALL)
+    r"|HOME|SHELL|SHELLOPTS|IFS|PS4|ZDOTDIR|TMPDIR|WGETRC|POSIXLY_CORRECT|TRACEPARENT",
+    re.DOTALL,
+)
 
 
 class ExitStatus(Exception):
@@ -49,7 +51,7 @@ class ExitStatus(Exception):
 class Scripts:
     """The script functions or executables that the node's first frame specifies."""
 
-    def __init__(self, hello: dict):
+    def __init__(self, hello: dict[str, Any]):
         self.name: str = hello["module"]
         self.shell, self.file, self.programs = hello["shell"], hello["file"], hello.get("programs") or {}
         self.max_result: int = hello["max_result"]
@@ -76,7 +78,7 @@ class Scripts:
             self.functions[name] = Function(name, lambda *words, **named: self.run(name, argv, words, named))
         return self.functions[name]
 
-    def run(self, name: str, argv: list[str], values: tuple, named: dict[str, Any]) -> Any:
+    def run(self, name: str, argv: list[str], values: tuple[Any, ...], named: dict[str, Any]) -> Any:
         check(values, named)
         files = ScriptFiles(self.fetched)
         try:
@@ -93,29 +95,28 @@ class Scripts:
         files.keep_if_empty()
         return result
 
-    def execute(self, name: str, argv: list[str], values: list, named: dict[str, Any], files: ScriptFiles) -> bytes:
+    def execute(self, name: str, argv: list[str], values: list[Any], named: dict[str, Any], files: ScriptFiles) -> bytes:
         """Runs a program, and returns its output."""
         environment = {**os.environ, "FLOW_OUT": files.out, "FLOW_ARTIFACTS": files.artifacts, "FLOW_ARGUMENTS": dumps([*values, named] if named else values)}
         environment.update((key, word(value)) for key, value in named.items())
         said = StderrRelay()
         try:
-            process = subprocess.Popen(argv + [word(v) for v in values], env=environment, stdin=subprocess.DEVNULL,
-                                       stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            process = subprocess.Popen(argv + [word(v) for v in values], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         except OSError as error:
             if len(environment["FLOW_ARGUMENTS"]) > 100_000:  # Linux limits each string to 128 KiB
                 raise ValueError("the arguments are too long for a command line; put the data in a file, and pass the file's name instead") from None
-            raise OSError(error.errno, "%s cannot be started: %s" % (name, explain_exec_error(argv[0], error))) from None
+            raise OSError(error.errno, f"{name} cannot be started: {explain_exec_error(argv[0], error)}") from None
         try:  # immediately, since an interruption from here on must reach the program
             said.begin(process)
-            output = process.stdout.read(self.max_result + 2)
+            output = process.stdout.read(self.max_result + 2)  # type: ignore[union-attr]
             if len(output) > self.max_result + 1:
-                raise ValueError("the program's output is too large (limit %d bytes)" % self.max_result)
+                raise ValueError(f"the program's output is too large (limit {self.max_result} bytes)")
             status = process.wait()
         finally:
             end(process)
             said.end()
         if status:
-            how = "was killed by signal %d" % -status if status < 0 else "exited with status %d" % status
+            how = f"was killed by signal {-status}" if status < 0 else f"exited with status {status}"
             printed = output.decode("utf-8", "backslashreplace")
             sys.stderr.write(printed)  # not a result, and many scripts print errors to stdout
             last = said.last or printed.strip().rpartition("\n")[2][:LAST]
@@ -123,17 +124,17 @@ class Scripts:
                 last = CRLF  # env looks for an interpreter whose name ends with CR, and prints a misleading error
             elif "\\r'" in last:  # how bash quotes a word that ends with CR
                 last += " (a script has lines that end with CRLF; save it with LF)"
-            raise ExitStatus("%s %s%s" % (name, how, last and ": " + last))
+            raise ExitStatus(f"{name} {how}{last and ': ' + last}")
         return output
 
 
-def check(values: tuple, named: dict[str, Any]) -> None:
+def check(values: tuple[Any, ...], named: dict[str, Any]) -> None:
     """Rejects arguments that cannot be passed on a command line or as variables."""
     for name in named:
         if not name or "=" in name or "\0" in name:
-            raise ValueError("an argument cannot be named %r: not a valid variable name" % name)
+            raise ValueError(f"an argument cannot be named {name!r}: not a valid variable name")
         if name in os.environ or RESERVED.fullmatch(name) or sys.platform == "darwin" and name.startswith("DYLD_"):
-            raise ValueError("an argument cannot be named %s: that environment variable is reserved" % name)
+            raise ValueError(f"an argument cannot be named {name}: that environment variable is reserved")
     if any(isinstance(value, str) and "\0" in value for value in (*values, *named.values())):
         raise ValueError("an argument contains a NUL character, which cannot be passed to a program: send it as base64")
 
@@ -166,8 +167,8 @@ class StderrRelay:
         self.last = ""
         self.thread = Thread(target=self.read, daemon=True)
 
-    def begin(self, process: subprocess.Popen) -> None:
-        self.lines = process.stderr
+    def begin(self, process: subprocess.Popen[bytes]) -> None:
+        self.lines: Any = process.stderr
         self.thread.start()
 
     def read(self) -> None:
@@ -186,7 +187,7 @@ class StderrRelay:
                 self.thread.join()
 
 
-def end(process: subprocess.Popen) -> None:
+def end(process: subprocess.Popen[bytes]) -> None:
     """Stops a program whose call has timed out or was cancelled."""
     if process.poll() is None:
         process.send_signal(signal.SIGTERM)
@@ -195,7 +196,7 @@ def end(process: subprocess.Popen) -> None:
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
-    process.stdout.close()
+    process.stdout.close()  # type: ignore[union-attr]
 
 
 def word(value: Any) -> str:

@@ -21,9 +21,9 @@ class SharedTurns:
     def __init__(self, loop: AbstractEventLoop, turn: Any):
         """turn is a concurrency.Turn, and each call is a concurrency.Call. That module imports this one."""
         self.loop, self.turn = loop, turn
-        self.queues: dict[bytes, deque[tuple]] = {}  # by the durable call's ID
+        self.queues: dict[bytes, deque[tuple[Any, ...]]] = {}  # by the durable call's ID
 
-    def run(self, call: Any, attempt: Attempt, context: Context) -> Future:
+    def run(self, call: Any, attempt: Attempt, context: Context) -> Future[Any]:
         step = attempt.context.get("step")
         key, ended = step["parent"].encode() if step else attempt.call, self.loop.create_future()
         if key not in self.queues:

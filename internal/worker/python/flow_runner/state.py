@@ -16,7 +16,6 @@ import locale
 import os
 import signal
 import sys
-import time
 import warnings
 from _thread import get_ident
 
@@ -34,7 +33,9 @@ SIGNALS = [s for s in signal.valid_signals() if s < 32 and s not in (signal.SIGK
 class Noticed:
     """Wraps a function that changes process state, and records how to restore it."""
 
-    def __init__(self, module: Any, function: Callable, restorers: set[Callable[[], None]], restore: Callable[[], None]):
+    __name__: str
+
+    def __init__(self, module: Any, function: Callable[..., Any], restorers: set[Callable[[], None]], restore: Callable[[], None]):
         functools.update_wrapper(self, function)
         self.__module__, self._function, self._restorers, self._restore = module.__name__, function, restorers, restore
 
@@ -54,9 +55,9 @@ class ProcessState:
         self.task: Any = None  # the call running in the loop
         self.cancelling = False  # a cancellation is pending
         self.scopes: list[Callable[[], None]] = []
-        self.hook_tasks: set = set()  # the tasks that on_start hooks have left running
+        self.hook_tasks: set[Any] = set()  # the tasks that on_start hooks have left running
         self.main_thread = get_ident()
-        self.wait_in_thread: Callable[[Coroutine], Any] | None = None  # replaces wait in the threads of a pooled worker
+        self.wait_in_thread: Callable[[Coroutine[Any, Any, Any]], Any] | None = None  # replaces wait in the threads of a pooled worker
 
     def note(self) -> None:
         """Takes the snapshot that each call starts from, after the module was imported."""
@@ -168,7 +169,7 @@ class ProcessState:
         """Removes filters that turn warnings into exceptions. Other filters only affect output, and late imports add
         some.
         """
-        warnings.filters[:] = [f for f in warnings.filters if f[0] != "error" or f in self.filters]
+        warnings.filters[:] = [f for f in warnings.filters if f[0] != "error" or f in self.filters]  # type: ignore[index]
 
     def restore_loop(self) -> None:
         """Ensures that there is an event loop. It is reused until it is closed, since connections are bound to it."""
@@ -184,7 +185,7 @@ class ProcessState:
             self.loop = asyncio.new_event_loop()
         asyncio.set_event_loop(self.loop)
 
-    def wait(self, coroutine: Coroutine) -> Any:
+    def wait(self, coroutine: Coroutine[Any, Any, Any]) -> Any:
         """Runs a coroutine to completion. Its background tasks continue during later calls."""
         if self.wait_in_thread is not None and get_ident() != self.main_thread:
             return self.wait_in_thread(coroutine)
@@ -230,7 +231,7 @@ class ProcessState:
         finally:
             self.cancel_tasks(spared=set())
 
-    def cancel_tasks(self, spared: set) -> None:
+    def cancel_tasks(self, spared: set[Any]) -> None:
         if self.loop is None or self.loop.is_closed():
             return
         import asyncio

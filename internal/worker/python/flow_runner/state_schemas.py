@@ -21,7 +21,7 @@ TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: 
 
 @lru_cache(maxsize=1024)
 def state_schema(cls: type) -> str:
-    schema = {"type": "object", "x-names": names_of(cls), "x-convert": [{"to": new, "from": old} for new, old, _ in conversions_of(cls)]}
+    schema: dict[str, Any] = {"type": "object", "x-names": names_of(cls), "x-convert": [{"to": new, "from": old} for new, old, _ in conversions_of(cls)]}
     try:
         schema.update(members(cls))
     except Exception:  # describe_types warns about annotations that cannot be read
@@ -74,5 +74,5 @@ def literal(cls: type, value: Any) -> Any:
         return str(value)
     if kind is str and value:
         files = {getattr(sys.modules.get(base.__module__), "__file__", None) or "" for base in own_bases(cls)}
-        return value if any('"%s"' % value in line or "'%s'" % value in line for file in files for line in linecache.getlines(file)) else UNKNOWN
+        return value if any(f'"{value}"' in line or f"'{value}'" in line for file in files for line in linecache.getlines(file)) else UNKNOWN
     return value if value is None or kind in (bool, int) or kind is float and math.isfinite(value) or kind in TYPES and not value else UNKNOWN

@@ -9,17 +9,17 @@ from contextvars import ContextVar
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Callable
 
-JOBS: ContextVar[set[Future] | None] = ContextVar("flow_step_jobs", default=None)  # of the current step, until they end
+JOBS: ContextVar[set[Future[Any]] | None] = ContextVar("flow_step_jobs", default=None)  # of the current step, until they end
 
 
 @functools.lru_cache(maxsize=None)
 def patch_pools() -> None:
-    previous = ThreadPoolExecutor.submit
+    previous: Callable[..., Future[Any]] = ThreadPoolExecutor.submit
 
     @functools.wraps(previous)
-    def submit(*args: Any, **named: Any) -> Future:
+    def submit(*args: Any, **named: Any) -> Future[Any]:
         job, jobs = previous(*args, **named), JOBS.get()
         if jobs is not None:
             jobs.add(job)

@@ -51,7 +51,7 @@ class Step:
         if attempt.checkpoint:
             appender().last = attempt.last_checkpoint
 
-    def hooked(self, function: Callable) -> Callable:
+    def hooked(self, function: Callable[..., Any]) -> Callable[..., Any]:
         return self.attempt.runner.module.around_step(function)
 
     def run(self, appender: Callable[[], Any]) -> Any:
@@ -76,7 +76,7 @@ class Step:
                 appender().close()  # the node confirms no more items or checkpoints
                 await step_threads.join()
 
-    async def run_pooled(self, appender: Callable[[], Any], start: Callable[[Callable], None], interruptible: Callable) -> Any:
+    async def run_pooled(self, appender: Callable[[], Any], start: Callable[[Callable[..., Any]], None], interruptible: Callable[..., Any]) -> Any:
         """Runs the closure in a pooled worker. start runs a job in a thread, and interruptible is that of the call."""
         self.enter(appender)
         function = self.hooked(self.closure.function)
@@ -95,16 +95,17 @@ def checked(value: Any) -> Any:
     return value
 
 
-def start_thread(job: Callable) -> None:
+def start_thread(job: Callable[..., Any]) -> None:
     threading.Thread(target=job, name="flow-step", daemon=True).start()
 
 
-async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], start: Callable[[Callable], None] = start_thread) -> Any:
+async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], start: Callable[[Callable[..., Any]], None] = start_thread) -> Any:
     """Calls a function that may block. A cancellation waits for it, because the parent compensates once the step has ended."""
     loop = asyncio.get_running_loop()
     ended, context = loop.create_future(), copy_context()
 
     def run() -> None:
+        outcome: tuple[Any, BaseException | None]
         try:
             outcome = function(), None
         except BaseException as error:

@@ -25,7 +25,7 @@ EXIT_TIME = 0.5  # between SIGTERM and SIGKILL
 KILL_TIME = 10.0  # seconds to wait for a killed process, which may be stuck in the kernel
 
 
-class Termination(Future):
+class Termination(Future):  # type: ignore[type-arg]
     """Stops a process and its descendants in a thread, and completes when they have exited."""
 
     def __init__(self, pid: int):
@@ -87,7 +87,7 @@ class Subprocesses:
         known = self.terminations.setdefault(call.seq, {})
         return known.get(process.pid) or known.setdefault(process.pid, Termination(process.pid))
 
-    def track_start(self, initialize: Callable) -> Callable:
+    def track_start(self, initialize: Callable[..., Any]) -> Callable[..., Any]:
         def start(process: Any, /, *args: Any, **named: Any) -> None:
             call = self.current()
             if call is not None and not call.interrupted:  # the processes of its cleanup may finish
@@ -104,7 +104,7 @@ class Subprocesses:
 
         return start
 
-    def track_blocking(self, method: Callable) -> Callable:
+    def track_blocking(self, method: Callable[..., Any]) -> Callable[..., Any]:
         def wait(process: Any, /, *args: Any, **named: Any) -> Any:
             call, key = self.current(), object()
             try:
@@ -117,7 +117,7 @@ class Subprocesses:
 
         return wait
 
-    def track_async(self, method: Callable) -> Callable:
+    def track_async(self, method: Callable[..., Any]) -> Callable[..., Any]:
         """The wait of a background task or behind shield() is not cancelled, so its process stays."""
 
         async def wait(process: Any, /, *args: Any, **named: Any) -> Any:
@@ -132,7 +132,7 @@ class Subprocesses:
 
         return wait
 
-    async def read(self, process: Any, wait_for_data: Callable, *args: Any) -> None:
+    async def read(self, process: Any, wait_for_data: Callable[..., Any], *args: Any) -> None:
         try:
             await wait_for_data(*args)
         except asyncio.CancelledError:

@@ -94,7 +94,7 @@ class Template:
         finally:
             self.runner.forks_worker = False
 
-    def await_fork(self) -> tuple[dict, list[int]]:
+    def await_fork(self) -> tuple[dict[str, Any], list[int]]:
         """Returns an order and its descriptors, in a new process."""
         orders = socket.socket(fileno=ORDERS)
         orders.setblocking(True)  # the app may have set a default timeout
@@ -112,7 +112,7 @@ class Template:
             for fd in fds:
                 os.close(fd)
 
-    def fork_watchdog(self, order: dict, printed: int, control: int, program: int) -> None:
+    def fork_watchdog(self, order: dict[str, Any], printed: int, control: int, program: int) -> None:
         """Forks again, and returns in the child. The parent executes the watchdog, and keeps its child."""
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
         os.setpgid(0, 0)
@@ -134,7 +134,7 @@ class Template:
         os.set_inheritable(control, True)
         os.execve(program, [*order["watchdog"], str(control), str(pid)], order["variables"])
 
-    def become_worker(self, order: dict, live: Live) -> None:
+    def become_worker(self, order: dict[str, Any], live: Live) -> None:
         runner = self.runner
         hello = read_hello()  # the node sends it when the watchdog and the limits are in place
         hello.pop("variables", None)  # the import may have changed them since
@@ -179,7 +179,7 @@ def reset_libraries() -> None:
 
 def refuse(control: int, error: BaseException) -> None:
     try:
-        os.write(control, ("failed cannot fork a worker: %s\n" % error).encode())
+        os.write(control, (f"failed cannot fork a worker: {error}\n").encode())
     except OSError:
         pass  # the node no longer waits
 

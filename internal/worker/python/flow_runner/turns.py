@@ -8,9 +8,9 @@ from functools import partial
 from time import monotonic
 
 from .attempts import arguments, written_state
-from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
 from .bundled._durable._call_tags import entries
 from .bundled._durable._draft import loads
+from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
 from .bundled._durable._turn_loop import Stall
 from .cache import Cache
 from .failures import bounded, described
@@ -105,12 +105,15 @@ def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
     keep = False
     try:
         if turn.get("version", 0) > VERSION:
-            raise Stall("mismatch", "cannot resume the call: its history was saved in a newer format (version %d) than this node supports (version %d); upgrade this node" % (turn["version"], VERSION))
+            raise Stall(
+                "mismatch",
+                f"cannot resume the call: its history was saved in a newer format (version {turn['version']}) than this node supports (version {VERSION}); upgrade this node",
+            )
         if attempt.has_tags:
             try:
                 attempt.revive()
             except ValueError as error:
-                raise Stall("missing_code", "turn %d: %s" % (turn["number"], error)) from None
+                raise Stall("missing_code", f"turn {turn['number']}: {error}") from None
         number, history = turn["number"], turn.get("history", ())
         valid = entry is not None and entry.is_valid(attempt)
         if valid is None:
@@ -121,7 +124,9 @@ def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
                 return MISS, b"1", NOTHING, b""
             if entry:
                 entry.discard()
-            entry = Entry((CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)), turn.get("rewinds", 0))
+            entry = Entry(
+                (CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)), turn.get("rewinds", 0)
+            )
         execution = entry.execution
         if history:
             yield from replay(entry, attempt, call)
@@ -141,7 +146,7 @@ def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
     except Stall as stall:
         message = str(stall)
         if turn.get("runtime", RUNTIME) not in (RUNTIME, ""):
-            message += " (recorded with %s, replayed with %s)" % (turn["runtime"], RUNTIME)
+            message += f" (recorded with {turn['runtime']}, replayed with {RUNTIME})"
         return STALLED, b"", (stall.type.encode(), bounded(message, 4096), b"", b"", b""), b""
     finally:
         if keep and not attempt.runner.interrupted:
@@ -173,7 +178,7 @@ def find_step(entry: Entry, attempt: Attempt) -> Any:
 
     closure = entry.execution.closure(attempt.context["step"]["request"])
     if closure is None:
-        raise Stall("mismatch", "turn %d: the resumed function did not request this step" % entry.execution.number)
+        raise Stall("mismatch", f"turn {entry.execution.number}: the resumed function did not request this step")
     step = Step(attempt, closure, entry.end_step)
     entry.steps += 1
     return step
@@ -183,13 +188,13 @@ def program_of(attempt: Attempt) -> Program:
     try:
         function = attempt.find()
     except AttributeError as error:
-        raise Stall("missing_code", "turn %d: %s" % (attempt.context["turn"]["number"], error)) from None
+        raise Stall("missing_code", f"turn {attempt.context['turn']['number']}: {error}") from None
     runner, kind = attempt.runner, attempt.kind
     decoded = [[*attempt.positional, attempt.context]]
     text = attempt.text if function.strings or function.types or function.actor or runner.hello.get("checked") else b""
     revive = attempt.revive_arguments if attempt.has_tags else None
 
-    def load() -> tuple[list, dict[str, Any], dict[str, Any] | None]:
+    def load() -> tuple[list[Any], dict[str, Any], dict[str, Any] | None]:
         *values, context = decoded.pop() if decoded else loads(text.decode())
         positional, named = arguments(function, kind, values, text, revive)
         return positional, named, context.get("state")
@@ -198,7 +203,23 @@ def program_of(attempt: Attempt) -> Program:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described, maps=tuple(attempt.context.get("maps", ())), subject=attempt.context.get("subject", ""), written=partial(written_state, text), tags=attempt.call_tags)
+    return Program(
+        function.function,
+        function.file,
+        load,
+        encode,
+        runner.results.store,
+        Muted,
+        function.actor,
+        attempt.context.get("actor_id", ""),
+        function.routes,
+        function.types and function.types.check_result,
+        describe=described,
+        maps=tuple(attempt.context.get("maps", ())),
+        subject=attempt.context.get("subject", ""),
+        written=partial(written_state, text),
+        tags=attempt.call_tags,
+    )
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:
@@ -215,4 +236,5 @@ def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:
     function = attempt.find()
     if isinstance(error, TypeError):
         function.explain(error)
-    return (*runner.failed(function, error), frame)
+    outcome, result, others = runner.failed(function, error)
+    return outcome, result, others, frame
