@@ -22,6 +22,9 @@ checked() { unchecked=$(grep -vxFf <(echo "$1") <<<"$unchecked" || true); }
 # packages prints the folders of the unchecked files among its input.
 packages() { { grep -xFf <(echo "$unchecked") || true; } | sed 's|^|./|; s|/[^/]*$||' | sort -u; }
 lint() { "$root/bin/env/programs/bin/golangci-lint" run --allow-parallel-runners --show-stats=false "$@" || status=1; }
+# tagged TAGS COMMAND... runs a command with build tags. The linter's flag --build-tags is part of its
+# cache's key, so each value would make it analyse all dependencies again.
+tagged() { GOFLAGS="${GOFLAGS-} -tags=$1" "${@:2}"; }
 
 if git ls-files -z '*.go' | xargs -0 gofmt -l | grep .; then echo 'run gofmt -w on these files'; status=1; fi
 go mod tidy -diff || status=1
@@ -30,14 +33,14 @@ go run -C tools ./genproto -check || status=1
 
 # These tags only add files, so one run covers them all.
 tags=e2e,kubernetes,grpcnotrace
-lint --build-tags $tags ./...
+tagged $tags lint ./...
 # The linter includes vet, whose findings also count in older code. This run only reads the cache.
-if lint --build-tags $tags --new-from-rev= --uniq-by-line=false ./... | grep '(govet)$'; then status=1; fi
+if tagged $tags lint --new-from-rev= --uniq-by-line=false ./... | grep '(govet)$'; then status=1; fi
 checked "$(files -tags $tags ./...)"
 
 # The portable node replaces files in three packages. It leaves the helpers of Linux's code unused.
 portable=(./internal/worker ./internal/code/diskcache ./internal/api/guard)
-lint --build-tags portable,grpcnotrace --disable unused "${portable[@]}"
+tagged portable,grpcnotrace lint --disable unused "${portable[@]}"
 checked "$(files -tags portable,grpcnotrace "${portable[@]}")"
 
 for module in tools sdk/go sdk/go/flownode sdk/conformance/{,isolation/,tables/,tenants/}go examples/orders; do
@@ -68,13 +71,29 @@ for configuration in GOFLAGS=-tags=plant,race GOOS=windows GOOS=darwin; do
   done
 done
 
-# The simulated node needs its own dependencies. sim/build has compiled them with these flags.
-# The linter does not support -modfile, so a workspace repeats that file's replacement.
-export GOOS=wasip1 GOARCH=wasm GOFLAGS+=" -gcflags=all=-dwarf=false" GOWORK=$root/bin/wasm.work
-{ grep -E '^(go|replace) ' "${XDG_CACHE_HOME:-$HOME/.cache}/elasticflow-sim/build/go.mod"; echo 'use ..'; } >"$GOWORK"
-simulated=$(files ./... | packages)
-lint --disable unused --tests=false $simulated
-checked "$(files $simulated | grep -v _test.go$)"
+# The simulated node is type-checked from source, which needs no build for wasip1.
+go build -C tools -o ../bin/ ./typecheck
+GOOS=wasip1 GOARCH=wasm bin/typecheck ./sim/guest || status=1
+
+# Its files are linted with Linux's dependencies, except that they need the wasip1 files of sim/twin.
+# So the packages are copied without their constraints, and import the copy of sim/twin.
+copies=bin/lint-wasip1
+rm -rf $copies
+simulated=$(GOOS=wasip1 GOARCH=wasm files ./... | packages)
+names=$(GOOS=wasip1 GOARCH=wasm files ./sim/twin $simulated | grep -v _test.go$)
+for name in $names; do
+  mkdir -p "$copies/${name%/*}"
+  # With an assembly file, Go accepts the imported functions, which have no body.
+  if grep -q '^//go:wasmimport' "$name"; then touch "$copies/${name%/*}/empty.s"; fi
+  # The line directive makes the linter report the original file.
+  awk -v original="$root/$name" -v copies=$copies '
+    /^\/\/go:build / { $0 = "" }
+    { sub("/flow/sim/twin\"", "/flow/" copies "/sim/twin\""); print }
+    /^package / && !found++ { print "\n//line " original ":" NR + 1 ":1" }' "$name" >"$copies/${name%.go}_copy.go"
+done
+lint --disable unused $(printf "./$copies/%s\n" $(dirname $names | sort -u))
+rm -rf $copies
+checked "$names"
 
 if [ "$unchecked" ]; then printf 'no build configuration in %s includes these files:\n%s\n' "$0" "$unchecked"; status=1; fi
 exit $status
