@@ -41,7 +41,7 @@ var stages = []stage{
 	{name: "layout", suite: test, about: "the import rules, and the manual's links and paths", after: []string{"binaries"},
 		script: goTest + ` -v $SHORT -count=1 ./internal/repotest`},
 	{name: "tooling", suite: test, about: "the programs in tools/",
-		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
+		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate ./typecheck`},
 
 	{name: "unit-rest", suite: check, fixed: true, about: "the other Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
 		script: unitTests(except(goPackages, core+"|/repotest$"))},
@@ -155,15 +155,8 @@ var stages = []stage{
 	{name: "docs-test", suite: check, retry: true, about: "the manual's website", after: []string{"browser", "python-env"},
 		files:  `ui/test/site.ts tools/site docs`,
 		script: `make -s -o python-env docs; ` + browserTest("site")},
-	{name: "lint-python", suite: check, fixed: true, about: "ruff and mypy", after: []string{"python-env"}, script: `
-		PATH=$ROOT/bin/env/python/bin:$PATH
-		ruff check -q sdk/python examples/{chat,prices,shop,support}
-		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
-		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/{site,progress.py} ../../internal/code/nodejs/babel; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
-		mypy --cache-dir "$LINT_CACHE/babel" --strict internal/code/nodejs/babel/download.py tools/progress.py
-		for name in chat prices shop support; do
-			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
-		done`},
+	{name: "lint-python", suite: check, fixed: true, about: "ruff and mypy", after: []string{"python-env"},
+		script: `bash tools/lint-python.sh`},
 	{name: "lint-ui", suite: check, fixed: true, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; cd ../sdk/typescript
 			node node_modules/typescript/bin/tsc -p tests/types; node node_modules/typescript-5/bin/tsc -p tests/types --skipLibCheck`},
