@@ -11,11 +11,11 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/setting"
 )
 
@@ -24,7 +24,7 @@ const PythonUsage = `interpreter that runs the code on this machine (default "py
 
 // Processor returns how a processor loads its code, and warns of the secrets that are missing here.
 func Processor(ctx context.Context, c *cli.CLI, net *client.Client, name string) (*messages.RecordedProcessor, error) {
-	p, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.GetProcessor, &messages.GetRecordedProcessorRequest{Processor: name})
+	p, err := rpc.GetRecordedProcessor(ctx, net, &messages.GetRecordedProcessorRequest{Processor: name})
 	if err != nil {
 		return nil, err
 	}

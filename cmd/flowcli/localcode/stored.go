@@ -10,11 +10,11 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // ExportStored writes a commit of a stored repository to a directory.
@@ -35,7 +35,7 @@ func ExportStored(ctx context.Context, net *client.Client, name, commit, dir str
 
 func RepositoryReader(net *client.Client) storedrepo.Reader {
 	return func(ctx context.Context, m *messages.ReadRepositoryRequest) (*messages.ReadRepositoryResponse, error) {
-		return client.Ask(ctx, net, messagesconnect.ObjectsClient.ReadRepository, m)
+		return rpc.ReadRepository(ctx, net, m)
 	}
 }
 

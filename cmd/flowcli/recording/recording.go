@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // Fetch returns a call's recording with all of its turns. For a step of a durable function, it has that
@@ -50,10 +50,10 @@ func requestOf(step *messages.Recording) (turn, request uint32) {
 }
 
 func fetchPages(ctx context.Context, net *client.Client, id string) (*messages.Recording, error) {
-	r, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.Get, &messages.GetRecordingRequest{Id: id, ExactVersion: true})
+	r, err := rpc.GetRecording(ctx, net, &messages.GetRecordingRequest{Id: id, ExactVersion: true})
 	for err == nil && r.NextTurn != 0 {
 		var page *messages.Recording
-		if page, err = client.Ask(ctx, net, messagesconnect.RecordingsClient.Get, &messages.GetRecordingRequest{Id: id, FromTurn: int32(r.NextTurn)}); err != nil {
+		if page, err = rpc.GetRecording(ctx, net, &messages.GetRecordingRequest{Id: id, FromTurn: int32(r.NextTurn)}); err != nil {
 			break
 		}
 		if page.Round != r.Round || page.Call.State != r.Call.State {

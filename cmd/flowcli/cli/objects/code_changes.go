@@ -6,14 +6,14 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // WarnAboutCodeChanges prints the warnings about a processor's latest change of code. It ignores
 // errors, because the deployment has succeeded.
 func WarnAboutCodeChanges(ctx context.Context, c *cli.CLI, net *client.Client, processor string) {
-	found, _ := client.Ask(ctx, net, messagesconnect.ObjectsClient.Get, &messages.GetRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: processor, CodeChanges: true})
+	found, _ := rpc.GetObject(ctx, net, &messages.GetRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: processor, CodeChanges: true})
 	for _, change := range found.GetCodeChanges() {
 		c.Notef("warning: %s: %s", change.Subject, strings.TrimSuffix(change.Message+"; "+change.Remedy, "; "))
 	}

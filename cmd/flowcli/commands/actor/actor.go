@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
@@ -25,7 +26,6 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/indexkey"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func New(c *cli.CLI) *cobra.Command {
@@ -112,7 +112,7 @@ flowcli actor set shop.Cart ada discount=10`,
 		if err != nil {
 			return err
 		}
-		info, err := client.Ask(ctx, net, messagesconnect.ActorsClient.Set, request)
+		info, err := rpc.SetActor(ctx, net, request)
 		if err != nil {
 			return err
 		}

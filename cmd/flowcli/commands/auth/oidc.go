@@ -8,13 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // NewOIDC returns the commands that configure logins with OpenID Connect.
@@ -78,7 +77,7 @@ Logins with a password continue to work.`,
 		if err != nil {
 			return err
 		}
-		if _, err := client.Ask(cmd.Context(), c.Client, messagesconnect.AccessClient.GetOIDC, &messages.GetOIDCRequest{}); err != nil {
+		if _, err := rpc.GetOIDC(cmd.Context(), c.Client, &messages.GetOIDCRequest{}); err != nil {
 			c.Notef("the settings are saved, but the node cannot read the provider's configuration; check --issuer, and see the node's log for the cause")
 		}
 		if network.GetAccess() != "closed" {

@@ -8,17 +8,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/kinds"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // NewToken returns the token command. Without a subcommand, it prints the current token.
@@ -180,7 +179,7 @@ func newTokenRevoke(c *cli.CLI) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		answer, err := client.Ask(cmd.Context(), net, messagesconnect.AccessClient.RevokeTokens, &messages.RevokeTokensRequest{Ids: args, User: user})
+		answer, err := rpc.RevokeTokens(cmd.Context(), net, &messages.RevokeTokensRequest{Ids: args, User: user})
 		for _, id := range answer.GetRevoked() {
 			fmt.Fprintln(c.Out, id)
 		}

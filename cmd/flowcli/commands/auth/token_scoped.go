@@ -9,13 +9,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // scopeFlags are the flags with which "token add" creates a scoped token.
@@ -63,7 +62,7 @@ func addScopedToken(c *cli.CLI, cmd *cobra.Command, s *scopeFlags, life time.Dur
 	if err != nil {
 		return err
 	}
-	created, err := client.Ask(cmd.Context(), net, messagesconnect.AccessClient.CreateScopedToken, m)
+	created, err := rpc.CreateScopedToken(cmd.Context(), net, m)
 	if err != nil {
 		return err
 	}

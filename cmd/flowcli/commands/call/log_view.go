@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 const logTimeLayout = "2006-01-02T15:04:05.000Z"
@@ -38,7 +38,7 @@ func (v *logView) define(flags *pflag.FlagSet) {
 func (v *logView) needsRecords() bool { return v.level != "" || v.times || v.json }
 
 func (v *logView) read(ctx context.Context, net *client.Client, id string) (*messages.LogsResponse, error) {
-	return client.Ask(ctx, net, messagesconnect.TasksClient.Logs, &messages.LogsRequest{Id: id, Attempt: v.attempt, Parse: v.needsRecords()})
+	return rpc.Logs(ctx, net, &messages.LogsRequest{Id: id, Attempt: v.attempt, Parse: v.needsRecords()})
 }
 
 // logLevel is one of messages.LogLevels, or empty.

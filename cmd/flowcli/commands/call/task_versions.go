@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // showVersions prints a task's code overrides, newest first.
@@ -24,7 +23,7 @@ func showVersions(ctx context.Context, c *cli.CLI, name string) error {
 		return err
 	}
 	task := found.Object.GetTask()
-	kept, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListVersions, &messages.ListVersionsRequest{Processor: task.GetProcessor(), Function: task.GetFunction()})
+	kept, err := rpc.ListVersions(ctx, net, &messages.ListVersionsRequest{Processor: task.GetProcessor(), Function: task.GetFunction()})
 	if err != nil {
 		return err
 	}

@@ -8,10 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 const (
@@ -160,7 +159,7 @@ func (k *checking) checkStates(ctx context.Context, socket *messages.RecordedSoc
 	list := &messages.ListActorsRequest{Class: k.processor.Name + "." + class, State: true}
 	for left := k.limit; left > 0 && !states.ended; {
 		list.Rows = int32(min(left, checkPageRows))
-		page, err := client.Ask(ctx, k.net, messagesconnect.ActorsClient.List, list)
+		page, err := rpc.ListActors(ctx, k.net, list)
 		if err != nil {
 			return err
 		}

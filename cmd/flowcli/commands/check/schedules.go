@@ -9,9 +9,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/setting"
 )
 
@@ -74,7 +73,7 @@ func (k *checking) schedulesOf(ctx context.Context, socket string) (all []*messa
 	list := &messages.ListSchedulesRequest{Socket: socket, Named: true}
 	for more := true; more && len(all) < k.limit; more = list.PageToken != "" {
 		list.Rows = int32(min(k.limit-len(all), checkPageRows))
-		page, err := client.Ask(ctx, k.net, messagesconnect.ObjectsClient.ListSchedules, list)
+		page, err := rpc.ListSchedules(ctx, k.net, list)
 		if err != nil && !isHidden(err) {
 			return nil, err
 		}

@@ -7,13 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func newRates(c *cli.CLI) *cobra.Command {
@@ -49,13 +48,13 @@ func askRates(ctx context.Context, c *cli.CLI) (*messages.NetworkRates, error) {
 	if err != nil {
 		return nil, err
 	}
-	rates, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.GetRates, &messages.GetRatesRequest{})
+	rates, err := rpc.GetRates(ctx, net, &messages.GetRatesRequest{})
 	if err != nil || rates.Accepted != nil {
 		return rates, err
 	}
 	select {
 	case <-time.After(time.Second):
-		return client.Ask(ctx, net, messagesconnect.ObjectsClient.GetRates, &messages.GetRatesRequest{})
+		return rpc.GetRates(ctx, net, &messages.GetRatesRequest{})
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

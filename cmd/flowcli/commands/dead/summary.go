@@ -4,13 +4,12 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // summarizeDead prints dead letter counts by socket and error type, largest first.
@@ -26,7 +25,7 @@ func summarizeDead(ctx context.Context, c *cli.CLI, f *calls.DeadFilter) error {
 		return err
 	}
 	m := f.Request(0)
-	summary, err := client.Ask(ctx, net, messagesconnect.TasksClient.SummarizeDead, &messages.SummarizeDeadRequest{Socket: m.Socket, Type: m.Type, Since: m.Since})
+	summary, err := rpc.SummarizeDead(ctx, net, &messages.SummarizeDeadRequest{Socket: m.Socket, Type: m.Type, Since: m.Since})
 	if err != nil {
 		return err
 	}

@@ -11,11 +11,11 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func NewStatus(c *cli.CLI) *cobra.Command {
@@ -108,7 +108,7 @@ func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error)
 	if found, err := net.List(ctx, &messages.ListRequest{Kind: messages.Kind_KIND_PROCESSOR, Rows: 1}); err == nil {
 		s.processors = &found.Total
 	}
-	if found, err := client.Ask(ctx, net, messagesconnect.TasksClient.SummarizeDead, &messages.SummarizeDeadRequest{}); err == nil {
+	if found, err := rpc.SummarizeDead(ctx, net, &messages.SummarizeDeadRequest{}); err == nil {
 		s.failures = &found.Total
 	}
 	s.approvals = countApprovals(ctx, net)

@@ -8,13 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/indexkey"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // New returns flowcli erase.
@@ -83,7 +82,7 @@ func run(c *cli.CLI, cmd *cobra.Command, request *messages.EraseRequest, dryRun,
 		}
 	}
 	ask := func(m *messages.EraseRequest) (*messages.Erasure, error) {
-		return client.Ask(cmd.Context(), net, messagesconnect.TasksClient.Erase, m)
+		return rpc.Erase(cmd.Context(), net, m)
 	}
 	for _, text := range unmatched(request, ask) {
 		c.Notef("warning: %s", text)

@@ -7,15 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // NewList returns flowcli ls erasures.
@@ -42,7 +41,7 @@ running, or was interrupted and must be repeated.`,
 		all := (c.Format == "jsonl" || c.Format == "csv") && !cmd.Flag("rows").Changed
 		var receipts []*messages.Erasure
 		for request := (&messages.ListErasuresRequest{Rows: int32(*rows)}); ; {
-			page, err := client.Ask(cmd.Context(), net, messagesconnect.TasksClient.ListErasures, request)
+			page, err := rpc.ListErasures(cmd.Context(), net, request)
 			if err != nil {
 				return err
 			}

@@ -6,13 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // listedCommits is how many commits of a branch a node returns.
@@ -55,7 +54,7 @@ func listCommits(ctx context.Context, c *cli.CLI, processor string) error {
 	if found.Object.GetProcessor().RunsExternally() {
 		return listVersions(c, found.Versions)
 	}
-	branch, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListCommits, &messages.ListCommitsRequest{Processor: processor})
+	branch, err := rpc.ListCommits(ctx, net, &messages.ListCommitsRequest{Processor: processor})
 	if err != nil {
 		return err
 	}

@@ -5,13 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func newLsFlows(c *cli.CLI) *cobra.Command {
@@ -30,7 +29,7 @@ has dead letters.`,
 			if err != nil {
 				return err
 			}
-			found, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.ListFlows, &messages.ListFlowsRequest{})
+			found, err := rpc.ListFlows(cmd.Context(), net, &messages.ListFlowsRequest{})
 			if err != nil {
 				return err
 			}

@@ -7,14 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/kinds"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // newUpdateNetwork returns the command that updates the network, or previews the effect of closing it. The
@@ -51,7 +50,7 @@ func checkClosing(ctx context.Context, c *cli.CLI) error {
 	if err != nil {
 		return err
 	}
-	found, err := client.Ask(ctx, net, messagesconnect.AccessClient.CheckClosing, &messages.CheckClosingRequest{})
+	found, err := rpc.CheckClosing(ctx, net, &messages.CheckClosingRequest{})
 	if err != nil {
 		return err
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // NewProc is the verb that starts and stops processors.
@@ -186,7 +186,7 @@ const forceUsage = "proceed even if the new code removes an actor class; the sta
 
 // control is like Client.Control. With force, a restart can remove a class that has state.
 func control(ctx context.Context, net *client.Client, processor, action string, force bool) (*messages.ObjectResponse, error) {
-	return client.Ask(ctx, net, messagesconnect.ObjectsClient.Control, &messages.ControlRequest{Processor: processor, Action: action, Force: force})
+	return rpc.ControlProcessor(ctx, net, &messages.ControlRequest{Processor: processor, Action: action, Force: force})
 }
 
 // shortName gives --name its short form.

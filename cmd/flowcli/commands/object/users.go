@@ -7,10 +7,10 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // updateObject sends an update. If the node rejects a change of the caller's own password, it asks
@@ -37,7 +37,7 @@ func deleteUser(ctx context.Context, c *cli.CLI, net *client.Client, name, newOw
 		gone, err = net.Delete(ctx, messages.Kind_KIND_USER, name, force)
 	} else {
 		request := &messages.DeleteRequest{Kind: messages.Kind_KIND_USER, Name: name, Force: force, NewOwner: newOwner}
-		gone, err = client.Ask(ctx, net, messagesconnect.ObjectsClient.Delete, request)
+		gone, err = rpc.DeleteObject(ctx, net, request)
 	}
 	for _, o := range gone.GetObjects() {
 		switch {

@@ -13,15 +13,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // New returns the commands for stored repositories. addGrammar adds those for the rules.
@@ -56,7 +55,7 @@ func newStoredRepositories(c *cli.CLI) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			found, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.ListRepositories, &messages.ListRepositoriesRequest{})
+			found, err := rpc.ListRepositories(cmd.Context(), net, &messages.ListRepositoriesRequest{})
 			if err != nil {
 				return err
 			}
@@ -103,7 +102,7 @@ repository's other files are unchanged. The commit is not deployed until you run
 			m.Parent, m.Files = head.Hash, slices.DeleteFunc(head.Files, func(f *messages.SourceFile) bool { return files[f.Name] != nil })
 		}
 		m.Files = slices.AppendSeq(m.Files, maps.Values(files))
-		saved, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.CommitFiles, m)
+		saved, err := rpc.CommitFiles(cmd.Context(), net, m)
 		if err != nil {
 			return err
 		}
@@ -179,7 +178,7 @@ fails if a processor uses the repository. To keep a copy, first run "flowcli rep
 				return err
 			}
 			name := storedName(args[0])
-			if _, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.DeleteRepository, &messages.DeleteRepositoryRequest{Repository: name}); err != nil {
+			if _, err := rpc.DeleteRepository(cmd.Context(), net, &messages.DeleteRepositoryRequest{Repository: name}); err != nil {
 				return err
 			}
 			c.Notef("deleted %s%s", messages.StoredPrefix, name)

@@ -11,11 +11,11 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // onSchedule makes a command take a socket and a schedule's name. The name is required unless least is 1.
@@ -63,7 +63,7 @@ flowcli schedule set shop.report tokyo --cron "0 9 * * *" --timezone Asia/Tokyo 
 		if flags.Changed("data") {
 			request.Data = data
 		}
-		s, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.SetSchedule, request)
+		s, err := rpc.SetSchedule(ctx, net, request)
 		return scheduleChanged(c, s, "set", err)
 	})
 }
@@ -76,7 +76,7 @@ func newScheduleDelete(c *cli.CLI) *cobra.Command {
 		Example: "flowcli schedule delete shop.report acme",
 	}
 	return onSchedule(c, cmd, 2, func(ctx context.Context, net *client.Client, socket, name string) error {
-		s, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.DeleteSchedule, &messages.DeleteScheduleRequest{Socket: socket, Name: name})
+		s, err := rpc.DeleteSchedule(ctx, net, &messages.DeleteScheduleRequest{Socket: socket, Name: name})
 		return scheduleChanged(c, s, "deleted", err)
 	})
 }
@@ -86,7 +86,7 @@ func pauseNamed(ctx context.Context, c *cli.CLI, request *messages.PauseSchedule
 	if err != nil {
 		return err
 	}
-	s, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.PauseSchedule, request)
+	s, err := rpc.PauseSchedule(ctx, net, request)
 	return scheduleChanged(c, s, action+"d", err)
 }
 
@@ -122,7 +122,7 @@ ignores the schedule's overlap setting.`,
 	cmd.Flags().Var(until, "until", "end of the period, exclusive, in the same forms as --since (default now)")
 	failed := cmd.Flags().Bool("failed", false, "also rerun the ticks that are dead letters")
 	return onSchedule(c, cmd, 1, func(ctx context.Context, net *client.Client, socket, name string) error {
-		r, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.BackfillSchedule,
+		r, err := rpc.BackfillSchedule(ctx, net,
 			&messages.BackfillScheduleRequest{Socket: socket, Name: name, Since: since.Micros(), Until: until.Micros(), Failed: *failed})
 		if err != nil {
 			return err
@@ -139,7 +139,7 @@ ignores the schedule's overlap setting.`,
 func allSchedules(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.ListSchedulesRequest) (all []*messages.ScheduleInfo, err error) {
 	request.Named, request.Rows = true, int32(min(cmp.Or(c.Limit, messages.MaxPageRows), messages.MaxPageRows))
 	for {
-		page, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.ListSchedules, request)
+		page, err := rpc.ListSchedules(ctx, net, request)
 		if err != nil {
 			return nil, err
 		}

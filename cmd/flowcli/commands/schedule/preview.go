@@ -7,13 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 func newSchedulePreview(c *cli.CLI) *cobra.Command {
@@ -32,7 +31,7 @@ func newSchedulePreview(c *cli.CLI) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s, err := client.Ask(cmd.Context(), net, messagesconnect.ObjectsClient.PreviewSchedule, &messages.PreviewScheduleRequest{Cron: args[0], Timezone: *zone})
+		s, err := rpc.PreviewSchedule(cmd.Context(), net, &messages.PreviewScheduleRequest{Cron: args[0], Timezone: *zone})
 		if errors.Is(err, messages.Invalid) {
 			if _, none := net.Get(cmd.Context(), messages.Kind_KIND_SOCKET, command.ObjectName(args[0])); none == nil {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[0], "expected a cron expression, got a socket name").

@@ -6,9 +6,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // finish drops the unused indexes and shared limits if --prune asks for that, and prints the
@@ -26,11 +25,11 @@ func (s *spawning) finish(ctx context.Context) error {
 }
 
 func (s *spawning) pruneDeclarations(ctx context.Context) error {
-	indexes, err := client.Ask(ctx, s.net, messagesconnect.ActorsClient.PruneIndexes, &messages.PruneIndexesRequest{Processor: s.processor.Name})
+	indexes, err := rpc.PruneIndexes(ctx, s.net, &messages.PruneIndexesRequest{Processor: s.processor.Name})
 	s.noteDropped("index", indexes.GetDropped())
 	if err == nil {
 		var limits *messages.PruneLimitsResponse
-		limits, err = client.Ask(ctx, s.net, messagesconnect.LimitsClient.Prune, &messages.PruneLimitsRequest{Processor: s.processor.Name})
+		limits, err = rpc.PruneLimits(ctx, s.net, &messages.PruneLimitsRequest{Processor: s.processor.Name})
 		s.noteDropped("limit", limits.GetLimits())
 	}
 	switch {

@@ -10,11 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/setting"
 )
 
@@ -112,7 +111,7 @@ func (s *spawning) checkSettings(ctx context.Context, function string, said *mes
 	if said.Cron == "" && said.Timezone == "" {
 		return nil
 	}
-	_, err := client.Ask(ctx, s.net, messagesconnect.ObjectsClient.PreviewSchedule,
+	_, err := rpc.PreviewSchedule(ctx, s.net,
 		&messages.PreviewScheduleRequest{Cron: cmp.Or(said.Cron, "@daily"), Timezone: said.Timezone})
 	var refused *messages.Error
 	if errors.As(err, &refused) && refused.Op == "preview" { // an older node has no previews

@@ -7,9 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // checkSockets lets the network validate the settings that makeSockets will apply. By then, the new
@@ -47,7 +46,7 @@ func (s *spawning) checkSockets(ctx context.Context, found *messages.InspectResp
 	if len(request.Sockets) == 0 || found.NeedsImport || has.GetManageSockets() {
 		return nil
 	}
-	_, err = client.Ask(ctx, s.net, messagesconnect.ObjectsClient.Inspect, request)
+	_, err = rpc.Inspect(ctx, s.net, request)
 	return err
 }
 

@@ -20,13 +20,13 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/kinds"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // New is the short way from a repository to sockets that can run.
@@ -454,7 +454,7 @@ func (s *spawning) renew(ctx context.Context, there *messages.Object) error {
 			objects.NoteCPUShortage(ctx, s.c, updated.Object)
 		}
 	}
-	restarted, err := client.Ask(ctx, s.net, messagesconnect.ObjectsClient.Control, &messages.ControlRequest{
+	restarted, err := rpc.ControlProcessor(ctx, s.net, &messages.ControlRequest{
 		Processor: name, Action: "restart", Force: s.force, SkipCanary: hasCanary && s.WorkingFiles, FollowSettings: hasCanary && s.changesSettings()})
 	if err != nil {
 		return err

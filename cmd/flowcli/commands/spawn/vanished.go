@@ -7,12 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // settleVanished looks, before anything is changed, for sockets of the
@@ -60,7 +59,7 @@ func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectRe
 // splitByWorkflows separates the sockets that open workflows have steps of from the others.
 func (s *spawning) splitByWorkflows(ctx context.Context, sockets []*messages.Object) (needed, others []*messages.Object, err error) {
 	for _, o := range sockets {
-		got, err := client.Ask(ctx, s.net, messagesconnect.ObjectsClient.Get, &messages.GetRequest{Kind: o.Kind, Name: o.Name, Pins: true})
+		got, err := rpc.GetObject(ctx, s.net, &messages.GetRequest{Kind: o.Kind, Name: o.Name, Pins: true})
 		switch {
 		case err != nil:
 			return nil, nil, err

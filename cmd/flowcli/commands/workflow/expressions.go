@@ -10,12 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
 )
 
@@ -72,7 +71,7 @@ func evaluate(ctx context.Context, c *cli.CLI, request *messages.EvaluateRequest
 	if err != nil {
 		return err
 	}
-	response, err := client.Ask(ctx, net, messagesconnect.WorkflowsClient.Evaluate, request)
+	response, err := rpc.Evaluate(ctx, net, request)
 	for _, warning := range response.GetWarnings() {
 		c.Notef("warning: %s", warning)
 	}
