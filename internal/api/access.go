@@ -2,7 +2,9 @@ package api
 
 import (
 	"context"
+	"net/http"
 
+	"connectrpc.com/connect"
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // Access is the access control configuration of a node. The model holds the rest.
@@ -67,6 +70,11 @@ func (c Config) guard(cluster Cluster, reader *backend.Reader) guard.Config {
 // Guard returns the guard that authorizes requests. The node also uses it to issue worker tokens and
 // to protect its profiling endpoints.
 func (a *API) Guard() *guard.Guard { return a.guard }
+
+// serveAccess returns the path and the handler of flow.v1.Access.
+func serveAccess(g *guard.Guard, options []connect.HandlerOption) (string, http.Handler) {
+	return messagesconnect.NewAccessHandler(guard.NewService(g), options...)
+}
 
 // deniedCounter counts the requests that the guard denies.
 func deniedCounter(g *guard.Guard) prometheus.Collector {

@@ -133,12 +133,28 @@ type (
 type API struct {
 	http.Handler
 	guard       *guard.Guard
-	tasks       *tasks.Service
-	blobs       *blobs.Service
-	objects     *objects.Service
+	tasks       callStarter
+	blobs       blobAuthorizer
+	objects     manifestReviewer
 	direct      *direct
 	connections int // Config.Connections
 }
+
+// These interfaces hide the services' handlers. If a field of API led to a handler, every package that
+// uses an API would compile Connect's generic types again.
+type (
+	callStarter interface {
+		Answer(ctx context.Context, call messages.CallID, document, input []byte) (*messages.StartWorkflow, error)
+		Deliver(context.Context, tasks.Delivery) (*messages.SubmitResponse, error)
+		ResolveRequests(context.Context, tasks.RequestGuard, tasks.Requester, []*messages.Request) error
+	}
+	blobAuthorizer interface {
+		Allow(ctx context.Context, call messages.CallID, processor string, urls []string) ([]messages.Reference, error)
+	}
+	manifestReviewer interface {
+		ReviewManifest(context.Context, objects.Review) error
+	}
+)
 
 // ReviewManifest checks what a staged manifest removes, and proposes the verdict.
 func (a *API) ReviewManifest(ctx context.Context, review objects.Review) error {
@@ -226,12 +242,12 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewGeneratorsHandler(durable, options...))
 	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Actors: actors, Metrics: stored, Guard: guard}), options...))
 	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs, exports.New(cluster, reader, calls.Blobs, config.Snapshots)}, options...))
-	paths.service(messagesconnect.NewAccessHandler(guard.Service(), options...))
+	paths.service(serveAccess(guard, options))
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), polled...))
 	functions := endpoints.New(reader, guard, calls.Blobs, paths.mux)
 	paths.endpoints = functions.Serve
 	paths.mux.HandleFunc("GET "+endpoints.WatchPath+"{class}/{id...}", functions.Watch)
-	hooks := webhooks.New(reader, guard, tasks, config.Access.Secret, config.Logger)
+	hooks := webhooks.New(reader, guard, tasks, calls, config.Access.Secret, config.Logger)
 	addHealth(paths, config)
 	paths.mux.Handle("GET "+demandPath+"{scheduler}", serveDemand(guard, stored, errors))
 	addUI(paths, config.UI)

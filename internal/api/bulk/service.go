@@ -6,11 +6,11 @@ package bulk
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"runtime/debug"
 
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
-	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
@@ -21,10 +21,23 @@ import (
 // MaxItems is the maximum number of items in one request.
 const MaxItems = 4096
 
+// Tasks starts calls. tasks.Service implements it.
+type Tasks interface {
+	PrepareRun(ctx context.Context, header http.Header, m *messages.RunRequest, blocking bool) (*tasks.Item, error)
+	PrepareBatch(context.Context, http.Header, *messages.SubmitBatchRequest) (*tasks.Item, error)
+	ProposeLane(context.Context, *tasks.LanePart) []tasks.Outcome
+	SubmitItem(context.Context, *tasks.Item) tasks.Outcome
+}
+
+// Calls parses the IDs of calls. calls.Service implements it.
+type Calls interface {
+	ParseID(ctx context.Context, op, text string) (messages.CallID, error)
+}
+
 // Service serves Tasks/Send and Tasks/Wait.
 type Service struct {
-	tasks   *tasks.Service
-	calls   *calls.Service
+	tasks   Tasks
+	calls   Calls
 	cluster backend.Cluster
 	sockets *target.Cache
 	waiting *admission.InFlight
@@ -33,7 +46,7 @@ type Service struct {
 }
 
 // New returns the service. waiting counts the node's requests that wait for results.
-func New(tasks *tasks.Service, calls *calls.Service, cluster backend.Cluster, sockets *target.Cache, waiting *admission.InFlight, guard *guard.Guard, logger *slog.Logger) *Service {
+func New(tasks Tasks, calls Calls, cluster backend.Cluster, sockets *target.Cache, waiting *admission.InFlight, guard *guard.Guard, logger *slog.Logger) *Service {
 	return &Service{tasks: tasks, calls: calls, cluster: cluster, sockets: sockets, waiting: waiting, guard: guard, logger: logger}
 }
 

@@ -130,7 +130,7 @@ func TestAHolderActsAsItsCreatorUntilEitherLosesAccess(t *testing.T) {
 			if c.external {
 				creator.forwarded.node.External = func(kv.View) bool { return true }
 			}
-			token, err := g.Service().CreateScopedToken(context.WithValue(t.Context(), callerKey{}, creator), connect.NewRequest(&messages.CreateScopedTokenRequest{
+			token, err := NewService(g).CreateScopedToken(context.WithValue(t.Context(), callerKey{}, creator), connect.NewRequest(&messages.CreateScopedTokenRequest{
 				Class: "shop.Cart", ActorId: "a", Methods: []string{"add"}, Watch: true, Subject: "ada", Lifetime: lifetime.Milliseconds()}))
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
@@ -213,7 +213,7 @@ func TestCreatingAScopedTokenReportsALastingReadFailure(t *testing.T) {
 		g.catchUp(t.Context())
 		g.now() // loads the policy
 		m.failFrom = m.views + reads + 1
-		_, err := g.Service().CreateScopedToken(context.WithValue(t.Context(), callerKey{}, &caller{local: true}),
+		_, err := NewService(g).CreateScopedToken(context.WithValue(t.Context(), callerKey{}, &caller{local: true}),
 			connect.NewRequest(&messages.CreateScopedTokenRequest{Class: "shop.Cart", ActorId: "a", Methods: []string{"add"}, Subject: "ada"}))
 		if err == nil && reads > 0 { // the remaining reads only fill a cache
 			return

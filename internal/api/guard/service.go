@@ -31,8 +31,9 @@ func lifetime(ms int64) time.Duration {
 	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-// Service serves flow.v1.Access.
-func (g *Guard) Service() messagesconnect.AccessHandler { return service{g} }
+// NewService returns the handler of flow.v1.Access. As a method, it would make every package that uses
+// a Guard compile Connect's generic types for that service.
+func NewService(g *Guard) messagesconnect.AccessHandler { return service{g} }
 
 type service struct{ *Guard }
 

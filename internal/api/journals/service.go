@@ -8,7 +8,6 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
-	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -21,9 +20,15 @@ const (
 	maxPoll   = 250 * time.Millisecond
 )
 
+// Calls identifies and describes calls. calls.Service implements it.
+type Calls interface {
+	ParseID(ctx context.Context, op, text string) (messages.CallID, error)
+	Describe(context.Context, *messages.Call) (*messages.CallInfo, error)
+}
+
 // Service serves flow.v1.Journals and flow.v1.Generators.
 type Service struct {
-	calls   *calls.Service
+	calls   Calls
 	cluster backend.Cluster
 	reads   *backend.Reader
 	waiting *admission.InFlight
@@ -31,7 +36,7 @@ type Service struct {
 }
 
 // New creates the service. api.New registers it.
-func New(calls *calls.Service, cluster backend.Cluster, reads *backend.Reader, waiting *admission.InFlight, guard *guard.Guard) *Service {
+func New(calls Calls, cluster backend.Cluster, reads *backend.Reader, waiting *admission.InFlight, guard *guard.Guard) *Service {
 	return &Service{calls: calls, cluster: cluster, reads: reads, waiting: waiting, guard: guard}
 }
 

@@ -125,7 +125,7 @@ func (in *incoming) run(ctx context.Context, from *admission.Client, g *group, b
 func (in *incoming) fetched(ctx context.Context, own *admission.Reservation, m *messages.StreamRequest, end *messages.CallResponse) {
 	response := &messages.StreamResponse{Tag: m.Tag}
 	var err error
-	if response.Call, err = in.tasks.Calls.DescribeEnd(admission.WithReservation(ctx, own), end); err != nil {
+	if response.Call, err = in.calls.DescribeEnd(admission.WithReservation(ctx, own), end); err != nil {
 		response.Error = rpc.InfoOf(ctx, rpc.Annotate(ctx, err, "run", "socket "+m.Run.Socket))
 	}
 	in.answers.send(answer{response: response, sent: func() {

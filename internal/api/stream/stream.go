@@ -15,11 +15,9 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
-	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
-	"github.com/elasticcode/flow/internal/api/tasks"
 	"github.com/elasticcode/flow/internal/conc/pool"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -31,10 +29,21 @@ const MaxInFlight = 1024
 // maxIdle is how many goroutines of a stream wait for more to do.
 const maxIdle = 64
 
+// Tasks starts calls. tasks.Service implements it.
+type Tasks interface {
+	RunAs(context.Context, http.Header, *messages.RunRequest) (*messages.CallInfo, error)
+	SubmitAs(context.Context, http.Header, *messages.RunRequest) (*messages.SubmitResponse, error)
+}
+
+// Calls describes completed calls. calls.Service implements it.
+type Calls interface {
+	DescribeEnd(context.Context, *messages.CallResponse) (*messages.CallInfo, error)
+}
+
 // Service serves many requests of a client side by side.
 type Service struct {
-	tasks   *tasks.Service
-	calls   *calls.Service
+	tasks   Tasks
+	calls   Calls
 	cluster backend.Cluster
 	sockets *target.Cache
 	running *admission.InFlight // requests to run something
@@ -43,7 +52,7 @@ type Service struct {
 }
 
 // New makes the service, which api.New serves.
-func New(tasks *tasks.Service, calls *calls.Service, cluster backend.Cluster, sockets *target.Cache, running *admission.InFlight, guard *guard.Guard, logger *slog.Logger) *Service {
+func New(tasks Tasks, calls Calls, cluster backend.Cluster, sockets *target.Cache, running *admission.InFlight, guard *guard.Guard, logger *slog.Logger) *Service {
 	return &Service{tasks: tasks, calls: calls, cluster: cluster, sockets: sockets, running: running, guard: guard, logger: logger}
 }
 

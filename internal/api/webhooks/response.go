@@ -28,7 +28,7 @@ func (s *Service) respond(w http.ResponseWriter, r *http.Request, h *hook, call 
 		}
 		return
 	}
-	result, err := s.tasks.Calls.Result(r.Context(), connect.NewRequest(&messages.ResultRequest{Id: call.Id, Timeout: waitLimit.Milliseconds()}))
+	result, err := s.calls.Result(r.Context(), connect.NewRequest(&messages.ResultRequest{Id: call.Id, Timeout: waitLimit.Milliseconds()}))
 	var info *messages.CallInfo
 	if err == nil {
 		info = result.Msg

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"connectrpc.com/connect"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/elasticcode/flow/internal/api/backend"
@@ -24,6 +25,16 @@ import (
 // Secrets returns the value of a named secret.
 type Secrets func(ctx context.Context, name string) (string, error)
 
+// Tasks starts calls. tasks.Service implements it.
+type Tasks interface {
+	Deliver(context.Context, tasks.Delivery) (*messages.SubmitResponse, error)
+}
+
+// Calls waits for results. calls.Service implements it.
+type Calls interface {
+	Result(context.Context, *connect.Request[messages.ResultRequest]) (*connect.Response[messages.CallInfo], error)
+}
+
 // Service handles the requests that Route has matched with a webhook.
 type Service struct {
 	// Rejected counts the requests that stored nothing because of a fault in the request or the webhook.
@@ -31,21 +42,22 @@ type Service struct {
 
 	reads   *backend.Reader
 	guard   *guard.Guard
-	tasks   *tasks.Service
+	tasks   Tasks
+	calls   Calls
 	secrets Secrets
 	logger  *slog.Logger
 	logged  atomic.Int64 // when a rejection was last logged, in Unix seconds
 }
 
 // New creates the service. secrets is nil if the node cannot read secrets.
-func New(reads *backend.Reader, guard *guard.Guard, tasks *tasks.Service, secrets Secrets, logger *slog.Logger) *Service {
+func New(reads *backend.Reader, guard *guard.Guard, tasks Tasks, calls Calls, secrets Secrets, logger *slog.Logger) *Service {
 	if secrets == nil {
 		secrets = func(context.Context, string) (string, error) {
 			return "", errors.New("internal error: this node cannot read secrets")
 		}
 	}
 	rejected := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "flow_webhook_rejected_total", Help: "Webhook requests that were rejected before a call was stored."}, []string{"socket", "reason"})
-	return &Service{Rejected: rejected, reads: reads, guard: guard, tasks: tasks, secrets: secrets, logger: logger}
+	return &Service{Rejected: rejected, reads: reads, guard: guard, tasks: tasks, calls: calls, secrets: secrets, logger: logger}
 }
 
 // hook is a socket whose function is a webhook.
