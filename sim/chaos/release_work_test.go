@@ -30,6 +30,8 @@ type releasedWork struct {
 	ExternalCall    string // image.refund(), which waits for the event amount after two steps; empty if the data has no external processor
 	PausedCall      string // image.ping(), whose socket is paused
 	PatchedCall     string // found.renew(), which has recorded a patch; empty if the data lacks the module found
+	LimitedCall     string // later.ask() with the tag tenant=acme, whose shared limit is paused; empty if the data lacks the module later
+	StalledCall     string // later.broken(), which has stalled after a ConnectionError
 }
 
 // continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
@@ -66,9 +68,51 @@ func (l *lab) continuesWork(file string) {
 	if work.PatchedCall != "" {
 		l.wantIndexesAndPatch(work.PatchedCall)
 	}
+	if work.LimitedCall != "" {
+		l.wantConvertedField()
+		l.wantLimitedCallToContinue(work.LimitedCall)
+		l.wantStalledCallToBeResolved(work.StalledCall)
+	}
 	if work.ExternalCall != "" {
 		l.wantExternalWorkToContinue(work, filepath.Join(filepath.Dir(file), "image"))
 	}
+}
+
+// wantConvertedField checks two actors whose field dollars has become cents. The release converted
+// only "new", which must not be converted again.
+func (l *lab) wantConvertedField() {
+	l.gives("later.Purse.add", `["old", 0]`, "200")
+	l.gives("later.Purse.add", `["new", 0]`, "301")
+}
+
+func (l *lab) wantLimitedCallToContinue(id string) {
+	l.wantText("the tagged call", l.onlyCall("--tag", "tenant=acme"), id)
+	// The processor has run later calls, so only the pause can be holding this one.
+	if call := l.call(id); call.State != "queued" || call.SharedLimit == "" || call.LimitKey != "acme" {
+		l.t.Errorf("the call is not waiting for the key acme of its limit: %v", call)
+	}
+	if explanation := l.cli("explain", "call", id); !strings.Contains(explanation, "paused") {
+		l.t.Errorf("the explanation does not mention the pause:\n%s", explanation)
+	}
+	l.cli("update", "limit", "later", "api", "--resume")
+	l.wantText("the limited call's result", l.ended(id, "finished").GetResult(), `"acme"`)
+}
+
+func (l *lab) wantStalledCallToBeResolved(id string) {
+	l.wantText("the stalled call", l.onlyCall("--stalled"), id)
+	l.wantText("the stalled call's error", l.call(id).GetLastError().GetType(), "ConnectionError")
+	l.cli("call", "resolve", id, "--result", `"resolved"`, "--yes")
+	l.wantText("the resolved call's result", l.ended(id, "finished").GetResult(), `"resolved"`)
+}
+
+// onlyCall returns the ID of the call that a filter lists. It fails unless there is exactly one.
+func (l *lab) onlyCall(filter ...string) string {
+	l.t.Helper()
+	rows := l.cli(append([]string{"-o", "jsonl", "ls", "calls"}, filter...)...)
+	if strings.Count(strings.TrimSpace(rows), "\n") > 0 || rows == "" {
+		l.t.Fatalf("ls calls %s must list one call, but prints:\n%s", strings.Join(filter, " "), rows)
+	}
+	return fmt.Sprint(decoded(l.t, []byte(rows))["id"])
 }
 
 func (l *lab) wantIndexesAndPatch(id string) {

@@ -34,6 +34,7 @@ var workFiles = map[string]string{
 	"70460e4d": releases + "/70460e4d/work.json",
 	"d602559f": releases + "/d602559f/work.json",
 	"eed681c8": releases + "/eed681c8/work.json",
+	"45cac9ef": releases + "/45cac9ef/work.json",
 }
 
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.
