@@ -5,6 +5,7 @@ package damage
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
@@ -24,7 +26,7 @@ type layout struct {
 	//   - open: the same without authentication
 	//   - snapshotted: stopped after its logs were compacted
 	//   - upgraded: created by the last release, and then run by this build
-	//   - released: run only by the last release, so it lacks the records that later ones add
+	//   - released: run only by the last release, and without the list of replicas, as before release 0.6.0
 	history   string
 	logStore  string
 	directory string // "given" with --data, or "default"
@@ -129,6 +131,9 @@ func save(t *testing.T, l layout, repository string) *savedNetwork {
 		n.stop()
 	}
 	kill(n.servers...)
+	if l.history == "released" {
+		n.dropReplicaLists()
+	}
 	saved.ledger, saved.files = n.ledger, n.copyFiles()
 	return saved
 }
@@ -160,6 +165,16 @@ func (n *network) shareSecret() {
 func (n *network) install(bin string) {
 	for _, s := range n.servers {
 		s.Bin = bin
+	}
+}
+
+// dropReplicaLists does to the stopped servers what a start of a release before 0.6.0 does. Their
+// files then no longer show that a replica is missing.
+func (n *network) dropReplicaLists() {
+	for _, s := range n.servers {
+		dir, err := identity.Open(s.dir(), "", "")
+		n.must(err)
+		n.must(errors.Join(dir.SetReplicas(nil), dir.Close()))
 	}
 }
 

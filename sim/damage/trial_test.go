@@ -160,6 +160,9 @@ func (r *trial) damageWhileAPeerLags() {
 	kill(lagging)
 	r.writeBatch(current)
 	kill(current, v.server)
+	if r.c.history == "released" {
+		r.dropReplicaLists() // the last release has written them again
+	}
 	r.install(chaos.Bin(r.t))
 	if r.c.timing == "running" { // the restart empties the victim's caches
 		r.start(current, v.server)
