@@ -114,7 +114,7 @@ func onBothReleases(t *testing.T, test func(t *testing.T, l *Lab)) {
 	t.Run("this build", func(t *testing.T) { run(t, Bin(t), messages.FeatureLevel) })
 	t.Run("last release", func(t *testing.T) {
 		Long(t)
-		run(t, LastRelease(t), messages.LevelPatches)
+		run(t, LastRelease(t), messages.LevelJournalChecks)
 	})
 }
 
@@ -123,7 +123,6 @@ func TestClosestCorrectProgramsKeepWorking(t *testing.T) { onBothReleases(t, che
 func checkClosestPrograms(t *testing.T, l *Lab) {
 	s := &externalShop{Lab: l, stop: func() {}, env: []string{"PATH=" + Installed(t, "python/bin") + ":" + os.Getenv("PATH")}}
 	s.token = strings.TrimSpace(s.CLI("add", "join-token", "shop", "--processor", "shop"))
-	checks := s.Level() >= messages.LevelJournalChecks
 	row := func(name string, test func()) {
 		t.Run(name, func(sub *testing.T) {
 			defer func() { l.T = t }()
@@ -133,7 +132,7 @@ func checkClosestPrograms(t *testing.T, l *Lab) {
 	}
 	warns := func(command, words string) {
 		// A status omits the warnings of a partition that is slow to respond.
-		s.Until("a warning about "+words, Soon, func() bool { return strings.Contains(typeIn(l.T, l.Network, command), words) || !checks })
+		s.Until("a warning about "+words, Soon, func() bool { return strings.Contains(typeIn(l.T, l.Network, command), words) })
 	}
 	call := func(method string) string { return strings.TrimSpace(s.CLI("run", "shop."+method, "a")) }
 	begin := func(function, event string) string {
@@ -182,10 +181,9 @@ func checkClosestPrograms(t *testing.T, l *Lab) {
 	s.rollTo("3", sourceOf(changingShop, 1))
 	s.WantText("the removed field", call("Swapped.read"), "kept")
 	row("rolls back a patch whose branches do the same", func() {
-		if s.CLI("workflow", "answer", equivalent, "go"); checks {
-			s.Until("the call to stall", Soon, func() bool { return strings.Contains(s.Call(equivalent).Stalled, "patch product") })
-			s.CLI("workflow", "upgrade", equivalent)
-		}
+		s.CLI("workflow", "answer", equivalent, "go")
+		s.Until("the call to stall", Soon, func() bool { return strings.Contains(s.Call(equivalent).Stalled, "patch product") })
+		s.CLI("workflow", "upgrade", equivalent)
 		ends(equivalent, "4")
 	})
 }

@@ -50,7 +50,7 @@ func TestVersionsMix(t *testing.T) {
 	}
 	trial := Sized(w.Nodes[:1], w.Nodes)
 	changeTo(w.Bin, trial, damagedBatch, "--feature-level", strconv.Itoa(int(level)))
-	l.until("the doubts to end, although the release reports no logs", soon, func() bool {
+	l.until("the doubts to end", soon, func() bool {
 		doubts, _ := filepath.Glob(filepath.Join(trial[0].Data, "groups", "*", "doubt"))
 		return wasInDoubt(t, trial[0]) && len(doubts) == 0
 	})

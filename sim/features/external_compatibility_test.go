@@ -26,7 +26,7 @@ func TestProgramsOnExternalNodesKeepWorking(t *testing.T) {
 				}
 				w, repository := chaos.StartNetworkFrom(t, bin(t), 1)
 				l := &lab{chaos.NewLab(t, w, repository)}
-				l.Until("the feature level to rise", soon, func() bool { return l.Level() >= messages.LevelExternal })
+				l.Until("the feature level to rise", soon, func() bool { return l.Level() >= messages.LevelPinnedRoutes })
 				program(l)
 			})
 		}
@@ -79,7 +79,7 @@ func replacedBeat(l *lab) {
 	if after := count("beat.tick"); after != before {
 		l.T.Errorf("the ticks went from %d to %d", before, after)
 	}
-	if listed := l.CLI("ls", "schedules"); l.Level() >= messages.LevelNodeQueues && !strings.Contains(listed, "no ready node has --beat") {
+	if listed := l.CLI("ls", "schedules"); !strings.Contains(listed, "no ready node has --beat") {
 		l.T.Errorf("ls schedules prints:\n%s", listed)
 	}
 }

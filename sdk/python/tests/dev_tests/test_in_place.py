@@ -251,9 +251,7 @@ class Saves(InPlace):
         self.assertEqual(self.call("depot.Cart.add", "ada"), "7")
         call = self.open_order("depot")
         dev.stop()
-        dev = self.start("flowcli dev")
-        dev.expect("(?s)Running a copy.*Watching")
-        dev.stop()
+        self.develop().stop()  # the release's node accepts this build's working files
         node.stop()
 
         self.edit("common.py", "7", "8")
