@@ -51,6 +51,7 @@ var setup = []stage{
 		mkdir "$1"; git archive "$release" | tar -xC "$1"; cd "$1"
 		sed -i 's/FeatureLevel == messages.FeatureLevel/FeatureLevel >= messages.FeatureLevel/' sim/features/*_test.go
 		export GOGC=400
+		python3 internal/code/nodejs/babel/download.py
 		go build -ldflags "-s -w -X github.com/elasticcode/flow/messages.Version=$release" -o bin/ ./cmd/node ./cmd/flowcli
 		` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/features`},
 	{name: "released-build", after: []string{"release-env", "basic-env", "python-env", "npm"},
