@@ -32,6 +32,7 @@ type clock struct {
 	since       time.Duration // monotonic time when the jump was first seen
 	wrong       bool          // other nodes contradict the jump, so it is never accepted
 	shift       time.Duration // added to the time; only test nodes set it
+	stoppedAt   time.Duration // if not 0, replaces the running time; only test nodes set it
 }
 
 func newClock(wall func() time.Time) *clock {
@@ -42,10 +43,31 @@ func newClock(wall func() time.Time) *clock {
 
 // Now returns the time for new entries. Call it periodically so that jumps are detected promptly.
 func (c *clock) Now() time.Time {
+	now, _ := c.read()
+	return now
+}
+
+// read returns the time for new entries, and whether the clock is stopped.
+func (c *clock) read() (now time.Time, stopped bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.stoppedAt != 0 {
+		return time.Unix(0, int64(c.stoppedAt+c.shift)), true
+	}
 	passed, _ := c.sample()
-	return time.Unix(0, int64(c.ahead+passed+c.shift))
+	return time.Unix(0, int64(c.ahead+passed+c.shift)), false
+}
+
+// setStopped stops the clock, or lets it catch up with the system clock and run again.
+func (c *clock) setStopped(stopped bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !stopped {
+		c.stoppedAt = 0
+	} else if c.stoppedAt == 0 {
+		passed, _ := c.sample()
+		c.stoppedAt = c.ahead + passed
+	}
 }
 
 // sample reads the system clock and decides whether to accept it. The caller holds mu.
@@ -124,7 +146,11 @@ func (l *logTime) read(stamped bool) int64 {
 		l.last, l.at = applied, now
 	}
 	slow := now.Sub(l.at) / 8 * 7
-	at := max(l.last+slow.Microseconds(), l.clock.Now().UnixMicro())
+	clockTime, stopped := l.clock.read()
+	if stopped {
+		slow = 0
+	}
+	at := max(l.last+slow.Microseconds(), clockTime.UnixMicro())
 	if stamped {
 		l.last, l.at = at, now
 	}
@@ -161,3 +187,7 @@ func (s *Store) ShiftClock(by time.Duration) {
 	defer s.clock.mu.Unlock()
 	s.clock.shift += by
 }
+
+// SetClockStopped stops or resumes the time of all logs. ShiftClock also moves a stopped clock. It is
+// only for test nodes.
+func (s *Store) SetClockStopped(stopped bool) { s.clock.setStopped(stopped) }

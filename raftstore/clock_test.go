@@ -134,3 +134,21 @@ func TestPeersAreConsultedBeforeLogTimeJumps(t *testing.T) {
 		}
 	})
 }
+
+func TestStoppedClockMovesOnlyWhenShifted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, began := &Store{clock: newClock(time.Now)}, time.Now()
+		l := &logTime{clock: s.clock, applied: began.UnixMicro}
+		for _, step := range []struct {
+			stopped     bool
+			shift, want time.Duration
+		}{{true, 0, 0}, {true, time.Second, time.Second}, {false, 0, 3*time.Hour + time.Second}} {
+			s.SetClockStopped(step.stopped)
+			s.ShiftClock(step.shift)
+			time.Sleep(time.Hour)
+			if got := time.UnixMicro(l.stamp()).Sub(began); got != step.want {
+				t.Errorf("%+v: the log's time has moved by %v", step, got)
+			}
+		}
+	})
+}

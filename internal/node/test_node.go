@@ -14,7 +14,8 @@ import (
 // mounted returns the handlers beside the API. A test node has no tunnel for worker nodes.
 func (n *Node) mounted() map[string]http.Handler {
 	if n.config.TestClock {
-		return map[string]http.Handler{testclock.Path: testclock.New(shiftedNode{n})}
+		clock := testclock.New(shiftedNode{n})
+		return map[string]http.Handler{testclock.Path: clock, testclock.StopPath: clock, testclock.ResumePath: clock}
 	}
 	return map[string]http.Handler{tunnel.Path: tunnel.Handler(n.serveTunnel)}
 }
@@ -26,6 +27,11 @@ func (s shiftedNode) Now() time.Time { return s.node.store.Now() }
 
 func (s shiftedNode) Shift(by time.Duration) {
 	s.node.store.ShiftClock(by)
+	s.node.replicas.EachPartition((*leader.Partition).LookAgain)
+}
+
+func (s shiftedNode) SetStopped(stopped bool) {
+	s.node.store.SetClockStopped(stopped)
 	s.node.replicas.EachPartition((*leader.Partition).LookAgain)
 }
 

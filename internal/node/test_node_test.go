@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/internal/node/config"
@@ -18,7 +19,12 @@ import (
 
 func (w *world) advance(body string) (status int) {
 	w.t.Helper()
-	response, err := http.Post("http://"+strings.TrimPrefix(w.addresses[0], "http://")+testclock.Path, "application/json", strings.NewReader(body))
+	return w.postToClock(testclock.Path, body)
+}
+
+func (w *world) postToClock(path, body string) (status int) {
+	w.t.Helper()
+	response, err := http.Post("http://"+strings.TrimPrefix(w.addresses[0], "http://")+path, "application/json", strings.NewReader(body))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -52,6 +58,34 @@ func TestTheTestClockStopsAtEachTimer(t *testing.T) {
 	defer peer.Close()
 	if text, err := io.ReadAll(peer); len(text) > 0 || err != nil {
 		t.Errorf("a peer read %q, %v", text, err)
+	}
+}
+
+func TestAStoppedTestClockNeedsNoMargin(t *testing.T) {
+	w := readyWorld(t, 1, func(c *config.Config) { c.TestClock = true })
+	sleep := func(seconds string) string {
+		call, err := w.client.Submit(t.Context(), &messages.RunRequest{Workflow: `{"pipeline":[{"sleep":` + seconds + `}]}`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return call.Id
+	}
+	w.postToClock(testclock.StopPath, `{}`)
+	id := sleep("3600")
+	for _, step := range []struct {
+		body     string
+		finished bool
+	}{{`{"duration":3599999}`, false}, {`{}`, false}, {`{"duration":1}`, true}} {
+		status := w.advance(step.body)
+		call, err := w.client.GetCall(t.Context(), id, false)
+		if err != nil || status != http.StatusOK || (call.State == "finished") != step.finished {
+			t.Fatalf("after %s: status %d, state %s, %v", step.body, status, call.GetState(), err)
+		}
+	}
+	id = sleep("0.01")
+	w.postToClock(testclock.ResumePath, `{}`)
+	if call, err := w.client.Result(t.Context(), id, time.Minute); err != nil || call.State != "finished" {
+		t.Errorf("after the clock has resumed: state %s, %v", call.GetState(), err)
 	}
 }
 

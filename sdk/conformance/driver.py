@@ -75,8 +75,11 @@ class Project:
                 yield int(pid)
 
     def advance(self, duration: int) -> None:
-        body = json.dumps({"duration": duration, "timeout": 1000 * WAIT}).encode()
-        request = urllib.request.Request(f"{self.node.address}/flow.test.Clock/Advance", body, {"Content-Type": "application/json"})
+        self.clock("Advance", duration=duration, timeout=1000 * WAIT)
+
+    def clock(self, method: str, **fields: int) -> None:
+        body = json.dumps(fields).encode()
+        request = urllib.request.Request(f"{self.node.address}/flow.test.Clock/{method}", body, {"Content-Type": "application/json"})
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
 
     def kill(self) -> None:
@@ -113,6 +116,9 @@ class Run:
             for call in self.calls.values():  # or they would block the clock in later cases
                 call.cancel(force=True)
             raise
+        finally:
+            if "stop_clock" in actions:
+                self.project.clock("Resume")
 
     def expand(self, value: Any) -> Any:
         if isinstance(value, dict):
@@ -189,6 +195,9 @@ class Run:
 
     def do_advance(self, action: Action) -> None:
         self.project.advance(milliseconds(action["advance"], "advance"))
+
+    def do_stop_clock(self, _: Action) -> None:
+        self.project.clock("Stop")
 
     def do_kill(self, _: Action) -> None:
         self.project.kill()

@@ -21,6 +21,8 @@ type Node interface {
 	Now() time.Time
 	// Shift moves that time forward, and wakes the partition leaders.
 	Shift(by time.Duration)
+	// SetStopped stops that time, so that only Shift moves it, or lets it run again.
+	SetStopped(stopped bool)
 	// Applied returns a number that grows whenever a group applies an entry.
 	Applied() uint64
 	// View calls read with the state of each group.

@@ -9,8 +9,12 @@ import (
 	"time"
 )
 
-// Path is where a test node serves its Clock.
-const Path = "/flow.test.Clock/Advance"
+// A test node serves its Clock at these paths.
+const (
+	Path       = "/flow.test.Clock/Advance"
+	StopPath   = "/flow.test.Clock/Stop"
+	ResumePath = "/flow.test.Clock/Resume"
+)
 
 // The limits of a request, in milliseconds.
 const (
@@ -18,7 +22,7 @@ const (
 	maxDuration    = 10 * 366 * 24 * 3600_000
 )
 
-// ServeHTTP serves Advance in the style of the JSON API.
+// ServeHTTP serves Advance, Stop and Resume in the style of the JSON API.
 func (c *Clock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	respond := func(status int, body map[string]any) {
 		w.Header().Set("Content-Type", "application/json")
@@ -32,6 +36,11 @@ func (c *Clock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	isJSON := r.Method == http.MethodPost && strings.HasPrefix(r.Header.Get("Content-Type"), "application/json")
 	if !isJSON || decoder.Decode(&request) != nil || max(request.Duration, request.Timeout) > maxDuration {
 		respond(http.StatusBadRequest, map[string]any{"code": "invalid_argument", "message": `post JSON with a "duration" in whole milliseconds, from 0 to 10 years`})
+		return
+	}
+	if r.URL.Path == StopPath || r.URL.Path == ResumePath {
+		c.node.SetStopped(r.URL.Path == StopPath)
+		respond(http.StatusOK, map[string]any{"now": c.node.Now().UnixMicro()})
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Duration(cmp.Or(request.Timeout, defaultTimeout))*time.Millisecond)

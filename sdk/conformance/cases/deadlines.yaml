@@ -16,9 +16,10 @@ a call that never started expires:
 
 children and steps have their own deadlines:
   do:
+    - stop_clock
     - {call: hurry, with: {log: $log, via: child, ms: 600000}, as: child}
     - {call: hurry, with: {log: $log, via: step, ms: 600000}, as: step}
-    - {advance: 30m}
+    - {advance: 11m}
     - {result: [deadline, Outage], of: child}
     - {result: [deadline, Outage], of: step}
 

@@ -15,18 +15,20 @@ tasks, methods and steps share a limit, and tenants take turns:
 
 a snooze pauses its limit:
   do:
+    - stop_clock
     - {write: open}
     - {call: limited_nap, with: {log: $log, ms: 3600000, times: 1, pause: limit}, run_tags: {tenant: a}}
     - {advance: 0}
     - {call: hold, with: {log: $log, name: other}, run_tags: {tenant: b}, as: second}
-    - {advance: 30m}
+    - {advance: 59m}
     - {cause: shared_limit, of: second}
-    - {advance: 1h}
+    - {advance: 2m}
     - {result: other, of: second}
     - {result: 1}
 
 a snooze pauses only its key:
   do:
+    - stop_clock
     - {write: open}
     - {call: limited_nap, with: {log: $log, ms: 3600000, times: 1, pause: key}, run_tags: {tenant: a}}
     - {advance: 0}
@@ -34,16 +36,17 @@ a snooze pauses only its key:
     - {call: hold, with: {log: $log, name: other}, run_tags: {tenant: b}, as: second}
     - {result: other, of: second}
     - {cause: shared_limit, of: same}
-    - {advance: 2h}
+    - {advance: 61m}
     - {result: same, of: same}
     - {result: 1}
 
 a rate spaces the steps of a function:
   do:
+    - stop_clock
     - {call: paced, with: $log, run_tags: {tenant: $id}}
-    - {advance: 30m}
+    - {advance: 50m}
     - {effects: [one]}
-    - {advance: 1h}
+    - {advance: 20m}
     - {effects: [one, two]}
 
 waiting for a call with the same limit is a deadlock:

@@ -1,9 +1,10 @@
 a snooze uses no retry:
   do:
+    - stop_clock
     - {call: nap, with: {log: $log, ms: 3600000, times: 2}}
-    - {advance: 30m}
+    - {advance: 59m}
     - {effects: [snoozes 0 retries 0]}
-    - {advance: 2h}
+    - {advance: 62m}
     - {result: 2}
     - {effects: [snoozes 0 retries 0, snoozes 1 retries 0, snoozes 2 retries 0]}
 
@@ -15,9 +16,10 @@ a step snoozes, even for no time:
 
 a snoozing method commits nothing, and keeps its actor:
   do:
+    - stop_clock
     - {call: Counter.add_later, actor: $id, with: 5}
     - {call: Counter.add, actor: $id, with: 1, as: next}
-    - {advance: 2h}
+    - {advance: 61m}
     - {result: 5}
     - {result: 6, of: next}
 
