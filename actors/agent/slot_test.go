@@ -3,12 +3,14 @@ package agent
 import (
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/actors"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -102,8 +104,12 @@ func TestOneSlotRunsCallsInOrder(t *testing.T) {
 // what came meanwhile goes together instead.
 func TestOneSlotEndsCallsInOrder(t *testing.T) {
 	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		var mu sync.Mutex
+		rng := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 		w.partition.slow = func(proto.Message) time.Duration {
-			return time.Duration(rand.IntN(2000)) * time.Microsecond
+			mu.Lock()
+			defer mu.Unlock()
+			return time.Duration(rng.IntN(2000)) * time.Microsecond
 		}
 		w.place("c1", on(1))
 		ids := w.partition.run("100us", 300)

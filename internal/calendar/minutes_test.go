@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/elasticcode/flow/internal/testenv"
 )
 
 var allZones = flag.Bool("all-zones", false, "count the minutes of all time zones, which takes minutes")
@@ -22,7 +24,7 @@ var unusualZones = strings.Fields(`Africa/Cairo Asia/Beirut America/Santiago Ame
 // TestEveryMinute compares expressions with a brute-force scan of every wall-clock minute in three
 // years.
 func TestEveryMinute(t *testing.T) {
-	names, seed := differing(), uint64(time.Now().UnixNano())
+	names, seed := differing(), testenv.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	if !*allZones {
 		names = []string{unusualZones[rng.IntN(len(unusualZones))], names[rng.IntN(len(names))]}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/internal/testports"
 	"github.com/elasticcode/flow/messages"
 )
@@ -23,7 +24,7 @@ import (
 // The test binary is the watchdog of its own workers.
 func TestMain(m *testing.M) {
 	Dispatch()
-	os.Exit(m.Run())
+	testenv.Main(m)
 }
 
 // world is nodes in this process: what cannot be asked for from outside,

@@ -24,6 +24,7 @@ var layers = []layer{
 	{name: "goroutines", folders: "internal/conc/wake internal/conc/pool internal/conc/batch internal/conc/timeout internal/fault/buggify"},
 	{name: "embedded", folders: "sdk/python sdk/typescript internal/worker/python"},
 	{name: "testports", folders: "internal/testports"},
+	{name: "testenv", folders: "internal/testenv"},
 	{name: "advice", folders: "internal/repotest/advice"},
 	{name: "conditions", folders: "internal/conditions", imports: "messages kv"},
 
@@ -33,7 +34,7 @@ var layers = []layer{
 	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records conditions"},
 
 	// Servers and clients share these libraries.
-	{name: "formats", imports: "messages", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
+	{name: "formats", imports: "messages", inTests: "testenv", folders: `internal/api/spread internal/calendar internal/signature internal/yamlpaste
 		internal/code/compare internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
 	{name: "annotation", folders: "internal/code/annotation", imports: "messages formats"},
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
@@ -49,7 +50,7 @@ var layers = []layer{
 
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery"},
-	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation query export conditions"},
+	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation query export conditions", inTests: "testenv"},
 	{name: "code", folders: "internal/code internal/worker", imports: "messages plant goroutines embedded blob contract formats annotation gosdk"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},

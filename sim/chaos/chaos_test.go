@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/sim/audit"
 	"github.com/elasticcode/flow/sim/chaos/links"
 )
@@ -116,7 +117,7 @@ func chaosTime(t *testing.T) time.Duration {
 func chaosSeed(t *testing.T) uint64 {
 	text := os.Getenv("CHAOS_SEED")
 	if text == "" {
-		return uint64(time.Now().UnixNano())
+		return testenv.Seed(t)
 	}
 	seed, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {

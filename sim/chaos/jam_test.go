@@ -6,13 +6,12 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/audit"
 )
@@ -39,11 +38,7 @@ const (
 // does says so, and all that was accepted comes to its end.
 func TestJam(t *testing.T) {
 	drill(t)
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("FLOW_SEED"); text != "" {
-		seed, _ = strconv.ParseUint(text, 10, 64)
-	}
-	t.Logf("FLOW_SEED=%d", seed)
+	seed := testenv.Seed(t)
 	j := &jam{storm: &storm{lab: newLab(t, 3), random: rand.New(rand.NewPCG(seed, 0))}}
 	j.wire()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -28,8 +29,9 @@ func TestKillsInTheMiddle(t *testing.T) {
 	drill(t)
 	m := &middle{lab: newLab(t, 3), payloads: map[string]bool{}}
 	m.wire()
+	rng := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 	for round := range middleKills {
-		m.round(round)
+		m.round(round, rng)
 	}
 	m.lettersOnce()
 	m.copiesOnce()
@@ -96,11 +98,11 @@ func (s *strike) request(i, n int) {
 
 // round does everything once more, and kills the leader of one of the partitions
 // meanwhile.
-func (m *middle) round(round int) {
+func (m *middle) round(round int, rng *rand.Rand) {
 	group := m.get(messages.Kind_KIND_SOCKET, m.fails[round%2]).GetSocket().GetPartition()
 	letters := m.died()
 	victim := m.node(m.leader(group))
-	s := &strike{left: 1 + rand.IntN(8), until: make(chan struct{})}
+	s := &strike{left: 1 + rng.IntN(8), until: make(chan struct{})}
 	works := []func(round int, s *strike){
 		func(_ int, s *strike) { m.redrive(letters, s) }, m.publishes,
 		func(round int, s *strike) { m.fill("one", round, s) }, func(round int, s *strike) { m.fill("two", round, s) },

@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/audit"
 )
@@ -62,11 +63,7 @@ func storms(t *testing.T) int {
 // find every message where it belongs, and nothing else.
 func TestStorm(t *testing.T) {
 	drill(t)
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("FLOW_SEED"); text != "" {
-		seed, _ = strconv.ParseUint(text, 10, 64)
-	}
-	t.Logf("FLOW_SEED=%d", seed)
+	seed := testenv.Seed(t)
 	s := &storm{lab: newLab(t, 3), random: rand.New(rand.NewPCG(seed, 0))}
 	s.wire()
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)

@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 	"github.com/elasticcode/flow/sim/audit"
@@ -66,8 +67,7 @@ func TestRandomTrees(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testenv.Seed(t)
 	s := &storm{lab: newLab(t, 3), random: rand.New(rand.NewPCG(seed, 1))}
 	code := filepath.Join(t.TempDir(), "trees")
 	if err := os.MkdirAll(code, 0o755); err != nil {

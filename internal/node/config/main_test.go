@@ -1,14 +1,14 @@
 package config
 
 import (
-	"os"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/testenv"
 	"github.com/elasticcode/flow/internal/worker"
 )
 
 // The default of Config.Watchdog is this program, which must therefore handle the subcommands.
 func TestMain(m *testing.M) {
 	worker.Dispatch(nil)
-	os.Exit(m.Run())
+	testenv.Main(m)
 }

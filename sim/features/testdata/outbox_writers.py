@@ -64,22 +64,22 @@ def with_async_sqlalchemy(as_session):
     return in_session if as_session else engine.begin
 
 
-def linger():
+def linger(rng):
     """Keeps a transaction open, so that others commit later rows first. Then it may roll back."""
-    time.sleep(random.uniform(0, 0.1))
-    if random.random() < 0.3:
+    time.sleep(rng.uniform(0, 0.1))
+    if rng.random() < 0.3:
         raise Rollback
 
 
 def write(name, begin):
-    committed = []
+    committed, rng = [], random.Random(name)
     for i in range(0, 2 * TRANSACTIONS, 2):
         with suppress(Rollback):
             with begin() as conn:
                 add = Actor("inbox.Log", name).add.options(transaction=conn, tags={"writer": name}, retries=1)
                 add.enqueue(i)
                 add.enqueue(entry=i + 1)
-                linger()
+                linger(rng)
             committed += [str(i), str(i + 1)]
     with begin() as conn:
         result = Socket("inbox.pair").options(transaction=conn).enqueue(name, second=1.5)
@@ -91,14 +91,14 @@ def write(name, begin):
 
 
 async def awrite(name, begin):
-    committed = []
+    committed, rng = [], random.Random(name)
     for i in range(0, 2 * TRANSACTIONS, 2):
         with suppress(Rollback):
             async with begin() as conn:
                 add = Actor("inbox.Log", name).add.options(transaction=conn)
                 await add.aenqueue(i)
                 await add.aenqueue(i + 1)
-                linger()
+                linger(rng)
             committed += [str(i), str(i + 1)]
     async with begin() as conn:
         result = await Socket("inbox.take").options(transaction=conn).aenqueue(name)

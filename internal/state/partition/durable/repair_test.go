@@ -3,6 +3,7 @@ package durable_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/partition"
@@ -28,11 +29,10 @@ func repairWorld(t *testing.T, level uint32) world {
 	return w
 }
 
-var repairKeys int
+var repairKeys atomic.Int64
 
 func repairOf(id messages.CallID, options ...func(*messages.RepairCall)) *messages.RepairCall {
-	repairKeys++
-	m := &messages.RepairCall{Call: id.Bytes(), Step: "mod.B", Code: badCommit[:7], Key: fmt.Sprint(repairKeys), By: "operator"}
+	m := &messages.RepairCall{Call: id.Bytes(), Step: "mod.B", Code: badCommit[:7], Key: fmt.Sprint(repairKeys.Add(1)), By: "operator"}
 	for _, option := range options {
 		option(m)
 	}

@@ -1,0 +1,11 @@
+//go:build e2e
+
+package damage
+
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/internal/testenv"
+)
+
+func TestMain(m *testing.M) { testenv.Main(m) }
