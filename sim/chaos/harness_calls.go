@@ -4,6 +4,8 @@ package chaos
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/elasticcode/flow/client"
@@ -59,6 +61,23 @@ func (l *Lab) Call(id string) *messages.CallInfo {
 		l.T.Fatalf("get call %s: %v", id, err)
 	}
 	return call
+}
+
+// History returns the events of a call that have one of the names, oldest first.
+func History(call *messages.CallInfo, names ...string) []*messages.Event {
+	return slices.DeleteFunc(slices.Clone(call.GetEvents()), func(e *messages.Event) bool { return !slices.Contains(names, e.GetName()) })
+}
+
+// AwaitEvent waits until a call's history has an event with one of the names, and returns the first.
+// Unlike a state, an event cannot pass between two polls.
+func (l *Lab) AwaitEvent(id string, names ...string) *messages.Event {
+	l.T.Helper()
+	var found []*messages.Event
+	l.Until(fmt.Sprintf("one of the events %v of call %s", names, id), Soon, func() bool {
+		found = History(l.Call(id), names...)
+		return len(found) > 0
+	})
+	return found[0]
 }
 
 // Ended waits until a call completes, and checks its state.

@@ -226,13 +226,15 @@ func TestRollbackFreesTheSlotsOfAHangingCommit(t *testing.T) {
 	l := newLab(t, 1, "--cpus", "2")
 	l.Commit(l.Repository, "shop.py", shopCode(1, "pass", ""))
 	l.CLI("spawn", "-g", l.Repository, "-m", "shop", "-w", "1")
-	l.Commit(l.Repository, "shop.py", shopCode(2, "__import__('threading').Event().wait()", ""))
+	held := chaos.NewLatch(t, l.Network) // it never opens
+	l.Commit(l.Repository, "shop.py", shopCode(2, "_until("+held.Argument()+")", strings.Replace(chaos.WaitsForFile, "def until", "def _until", 1)))
 	l.CLI("spawn", "-n", "shop")
 	hanging := l.Submit("shop.price", "")
-	l.Until("the call to start", soon, func() bool { return l.Call(hanging).State == "running" })
+	held.AwaitStart()
 	rollback := l.background("rollback", "shop")
 	l.WantResult("shop.tax", "", "1")
 	l.WantText("the interrupted call", l.Ended(hanging, "finished").GetResult(), "1")
+	l.AwaitEvent(hanging, "interrupted")
 	if out := rollback(); out.Code != 0 {
 		t.Errorf("rollback exits with %d:\n%s", out.Code, out.Stderr)
 	}

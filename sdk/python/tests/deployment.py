@@ -15,11 +15,40 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "sdk/python"))
 
+import private_home  # noqa: E402
+
 from elasticcode import testing  # noqa: E402
+
+private_home.enter()
 
 BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
 # Workers cache their bytecode here. A test that replaces HOME sets XDG_CACHE_HOME to it.
-CACHE = os.environ.get("XDG_CACHE_HOME") or str(Path.home() / ".cache")
+CACHE = os.environ["XDG_CACHE_HOME"]
+
+# This function runs until its latch opens, and returns how many times it has started.
+WAITS_FOR_FILE = """import os, time
+
+def until(path):
+    with open(path + ".started", "a") as starts:
+        starts.write(".")
+    while not os.path.exists(path):
+        time.sleep(0.02)
+    return os.path.getsize(path + ".started")
+"""
+
+
+class Latch:
+    """A file that holds a call in its state. The function creates `path + ".started"`, and waits until `path` exists."""
+
+    def __init__(self, path, until):
+        self.path, self._until = str(path), until
+
+    def await_start(self):
+        """Waits until the function runs. A call's state is already "running" when it is leased."""
+        self._until(lambda: os.path.exists(self.path + ".started"))
+
+    def open(self):
+        Path(self.path).touch()
 
 
 def start_node(stack, *flags):
@@ -68,6 +97,16 @@ class Deployment(unittest.TestCase):
 
     def json(self, *args):
         return json.loads(self.flowcli("-o", "json", *args))
+
+    def latch(self):
+        """Returns a closed latch, which opens at the latest when the test ends."""
+        latch = Latch(Path(tempfile.mkdtemp(dir=self.directory), "open"), self.until)
+        self.addCleanup(latch.open)
+        return latch
+
+    def history(self, call, *names):
+        """Returns a call's events with these names, oldest first. Unlike a state, an event cannot pass between two polls."""
+        return [event for event in call._ask("Tasks/GetCall", {"id": call.id}).get("events", ()) if event["name"] in names]
 
     def until(self, holds):
         deadline = time.monotonic() + 120  # it only stops a test that hangs

@@ -12,9 +12,9 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "sdk" / "python"))
 
-from elasticcode import Actor, Socket, testing  # noqa: E402
+from deployment import BIN  # noqa: E402
 
-BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
+from elasticcode import Actor, Socket, testing  # noqa: E402
 
 FAMILY = """
 import asyncio

@@ -173,7 +173,8 @@ class CurrentNetwork(Deployment):
         again = failed.rerun()
         again.exception(WAIT)
         call = self.json("ls", "call", again.id)
-        self.assertEqual((call["attempts"], call["tags"], call["policy"]), (2, {"order": "7"}, {"retries": 1, "retrydelay": 0}))
+        begun = call["attempts"] - len(self.history(again, "release"))  # a busy node can return a lease unused
+        self.assertEqual((begun, call["tags"], call["policy"]), (2, {"order": "7"}, {"retries": 1, "retrydelay": 0}))
 
     def test_an_invalid_policy_fails_only_its_call(self):
         echo = Socket("app.echo")

@@ -3,7 +3,6 @@
 import json
 import shutil
 import sys
-import time
 import unittest
 from pathlib import Path
 
@@ -115,16 +114,14 @@ class Reporting(Deployment):
             self.assertEqual(entries, [{"level": "DEBUG", **logger, "text": "détail"}, {"text": "plain"}, warning])
 
     def check_progress(self):
-        end = self.repository / "end"
-        call = self.socket("reports").enqueue(str(end))
-        deadline = time.monotonic() + 120
-        while (progress := call.progress) != (1, 3):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
+        latch = self.latch()
+        call = self.socket("reports").enqueue(latch.path)
+        self.until(lambda: call.progress == (1, 3))
+        progress = call.progress
         self.assertEqual((progress.message, progress.data), ("rendering", {"page": 1}))
         self.assertEqual(self.json("ls", "call", call.id)["progress"], {"done": 1, "total": 3, "message": "rendering", "data": {"page": 1}})
         self.assertIn('1 of 3 done: rendering\n{"page":1}', self.flowcli("ls", "call", call.id))
-        end.touch()
+        latch.open()
         call.get()
         self.assertEqual((call.progress, call.progress.message, call.progress.data), ((3, 3), "sent with ***", None))
         call = self.socket("numbers").enqueue()

@@ -147,7 +147,8 @@ class Webhooks(Deployment):
         for (status, text, _), duplicate in (first, False), (second, True):
             self.assertEqual((status, json.loads(text)), (202, {"call": first[2]["Flow-Call"], "duplicate": duplicate}))
         calls = self.calls("hooks.paid")
-        self.assertEqual((len(calls), calls[0]["attempts"], calls[0]["owner"]), (before + 1, 1, "stripe webhook"))
+        begun = calls[0]["attempts"] - len(self.history(Result(calls[0]["id"]), "release"))  # a busy node can return a lease unused
+        self.assertEqual((len(calls), begun, calls[0]["owner"]), (before + 1, 1, "stripe webhook"))
 
     def test_rejected_requests_store_nothing(self):
         body, large, path = b'{"id": "evt_2"}', b" " * (25 * 2**20 + 1), "/_hooks/hooks.untouched"

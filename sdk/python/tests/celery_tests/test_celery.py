@@ -20,10 +20,12 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[4]
 PROJECT = Path(__file__).parent / "project"
 sys.path[:0] = [str(ROOT / "sdk/python"), str(PROJECT)]
+sys.path.append(str(ROOT / "sdk/python/tests"))
 
 import shop  # noqa: E402
 from celery import Celery, beat, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
+from deployment import BIN  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
 from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, run_tags, testing  # noqa: E402
@@ -40,7 +42,7 @@ running = SimpleNamespace(stack=contextlib.ExitStack())
 
 def setUpModule():
     unittest.addModuleCleanup(running.stack.close)
-    os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
+    os.environ.setdefault("FLOW_BIN", str(BIN))
     running.node = node = running.stack.enter_context(testing.node())
     running.events, code = node.directory / "events", node.directory / "shop"
     running.events.mkdir()

@@ -12,8 +12,10 @@ from types import SimpleNamespace
 
 ROOT = Path(__file__).resolve().parents[4]
 sys.path[:0] = [str(ROOT / "sdk/python"), str(ROOT / "sdk/python/build")]
+sys.path.append(str(ROOT / "sdk/python/tests"))
 
 import backend  # noqa: E402
+from deployment import BIN  # noqa: E402
 
 from elasticcode import Socket, testing  # noqa: E402
 from elasticcode._testing import _node  # noqa: E402
@@ -28,7 +30,7 @@ running = SimpleNamespace(stack=contextlib.ExitStack())
 def start_network(test):
     """Starts a network for one test, because two Celery apps without a prefix cannot share one."""
     test.addCleanup(running.stack.close)
-    os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
+    os.environ.setdefault("FLOW_BIN", str(BIN))
     running.node = node = running.stack.enter_context(testing.node())
     with zipfile.ZipFile(node.directory / backend.build_wheel(str(node.directory))) as wheel:
         wheel.extractall(node.directory / "site")
