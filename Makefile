@@ -6,7 +6,8 @@ export CGO_ENABLED := $(shell GO='$(GO)' sh tools/go env CGO_ENABLED)
 export GOFLAGS := $(shell GO='$(GO)' sh tools/go env GOFLAGS)
 # The compiler and linker take about a fifth less time when they collect garbage less often.
 COMPILE  = GOGC=400 $(GO)
-BUILD    = GOGC=400 python3 tools/progress.py $(GO) build -v
+# The first build is the longest, so each of its processes collects none until it has 2 GiB.
+BUILD    = GOGC=off GOMEMLIMIT=2GiB python3 tools/progress.py $(GO) build -v
 REVISION = $(shell cat VERSION)+$(shell git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 

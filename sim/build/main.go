@@ -56,7 +56,7 @@ func build(output, tags string) error {
 		return err
 	}
 	// The cache of machine code is keyed by the guest's bytes, so they must not contain the commit's hash.
-	c := exec.Command("go", "build", "-buildvcs=false", "-modfile", modfile, "-tags", tags, "-gcflags", "all=-dwarf=false", "-ldflags", "-s -w", "-o", output, guest)
+	c := exec.Command("go", "build", "-buildvcs=false", "-modfile", modfile, "-tags", tags, "-gcflags", "all=-dwarf=false -c=1", "-ldflags", "-s -w", "-o", output, guest)
 	c.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0")
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
 	return c.Run()

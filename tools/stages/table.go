@@ -192,9 +192,8 @@ const (
 	goTest = `go test -ldflags='-s -w' -timeout ` + goTimeout
 	// A Go test times out before its job does, so that it prints its goroutines.
 	goTimeout = `$([ "$SHORT" ] && echo 40m || echo 110m)`
-	// Compiling without debug information is faster. SQLite's generated code is huge and starts no
-	// goroutines, so only the Go API around it is instrumented.
-	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race -gcflags=all=-dwarf=false "-gcflags=github.com/ncruces/go-sqlite3-wasm/...=-dwarf=false -race=false"'; `
+	// SQLite's generated code is huge and starts no goroutines, so only the Go API around it is instrumented.
+	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race "-gcflags=github.com/ncruces/go-sqlite3-wasm/...=-dwarf=false -c=1 -race=false"'; `
 	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
 	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
 
