@@ -53,7 +53,7 @@ var stages = []stage{
 	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
 	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
 	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
-		files: `actors client cluster raftstore internal/{api,worker}`, usual: 6 * time.Minute,
+		files: `actors client cluster raftstore internal/{api,worker}`, usual: 9 * time.Minute,
 		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ${SHORT:+-skip '` + slowUnderRace + `'} ` + raced},
 	// Go's test cache cannot see that these tests start a node.
 	{name: "go-sdk", suite: check, fixed: true, about: "the Go SDK and its example project, against a node", after: []string{"binaries"},
