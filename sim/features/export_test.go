@@ -108,7 +108,8 @@ func TestExportRunbooksWorkAsShown(t *testing.T) {
 
 	s.check("for id in 42 43; do flowcli run shop.receipt c$id --tag customer=$id >/dev/null; done", "")
 	follow("Export one customer")
-	s.check(`grep -c '"text":"for c42.*"item_values":.{"$flow.blob":"blobs/' ada/calls.jsonl; ! grep -rl c43 ada`, "1")
+	// A random hexadecimal ID can contain c43, so the search is for the word and for its blob.
+	s.check(`grep -c '"text":"for c42.*"item_values":.{"$flow.blob":"blobs/' ada/calls.jsonl; ! grep -rlE '\<c43\>|(c43){4}' ada`, "1")
 	follow("Load existing rows")
 
 	s.check("flowcli export --class shop.Cart --where owner=c42 --to found", "exported 1 actor, 0 calls and 1 blob to found")
