@@ -57,7 +57,7 @@ var setup = []stage{
 	{name: "released-build", after: []string{"release-env", "basic-env", "python-env", "npm"},
 		script: `go build -C tools -o ../bin/ ./released; bash tools/released/trees.sh`},
 
-	{name: "wasm", heavy: true, configuration: true, usual: 8 * time.Minute, script: `make -s bin/sim bin/node.wasm`},
+	{name: "wasm", heavy: true, configuration: true, usual: 6 * time.Minute, script: `make -s bin/sim bin/node.wasm`},
 	{name: "race-build", heavy: true, configuration: true, usual: 6 * time.Minute, programs: []string{"gcc|clang"},
 		script: raceFlags + `GOGC=400 go list -test -deps -export ` + raced + ` >/dev/null`},
 }
