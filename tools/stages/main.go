@@ -99,7 +99,7 @@ func run(names []string) error {
 	if os.Getenv("CI") != "" { // its files are deleted after the run
 		fmt.Printf("%s", text)
 	}
-	saved := errors.Join(os.WriteFile(base+".tsv", timesOf(results), 0o644), os.WriteFile(base+".txt", text, 0o644))
+	saved := saveDetails(base, results, text)
 	return errors.Join(report(os.Stdout, results, base+".txt", wall), saved)
 }
 

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +27,14 @@ func details(results []result, omitted []stage, wall time.Duration) []byte {
 	printSlowest(&out, results)
 	printSkips(&out, results, omitted)
 	return out.Bytes()
+}
+
+// saveDetails writes the files base.txt and base.tsv. If no job has run, their folder does not exist yet.
+func saveDetails(base string, results []result, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(base), 0o755); err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(base+".tsv", timesOf(results), 0o644), os.WriteFile(base+".txt", text, 0o644))
 }
 
 // report prints a summary that names the file with the details. It returns an error if a job failed.

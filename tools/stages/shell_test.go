@@ -62,6 +62,14 @@ func TestTheSummaryOfAPassingRunIsShort(t *testing.T) {
 	}
 }
 
+func TestARunWithoutJobsSavesItsDetails(t *testing.T) {
+	base := filepath.Join(t.TempDir(), "logs", "test-root")
+	err := saveDetails(base, nil, []byte("nothing ran"))
+	if got, _ := os.ReadFile(base + ".txt"); err != nil || string(got) != "nothing ran" {
+		t.Errorf("got %q and %v", got, err)
+	}
+}
+
 func TestJobLeavesNoProcess(t *testing.T) {
 	r := newShell(t).execute(t.Context(), job{stage: stage{name: "a", script: "set -m; tail -f /dev/null & echo $!"}})
 	pid, err := strconv.Atoi(strings.TrimSpace(r.failures))
