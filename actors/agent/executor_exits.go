@@ -26,6 +26,11 @@ func (e *executor) lost(c actor.Context, m *gone) {
 		e.queue.fed = 0
 	case m.cause == timedOut:
 		e.expire(c, m.overdue, m.exit)
+	case m.crashedIdle() && e.queue.runs() && !e.queue.first().foundDeadWorker:
+		// The call has not started, so it is not at fault. It is excused only once, because its
+		// arguments may be what kills the workers.
+		e.queue.first().foundDeadWorker, e.queue.fed = true, 0
+		e.unfeed(c, m.exit)
 	case m.cause == crashed && e.queue.runs():
 		e.crashed(c, &messages.Failure{Type: "crash", Message: "the worker died: " + message}, m.exit)
 	case m.interrupted && e.queue.runs() && !e.queue.runsRead():
@@ -40,6 +45,9 @@ func (e *executor) lost(c actor.Context, m *gone) {
 	e.worker.report(c, &slotStatus{message: message})
 	e.source.workerExited(c)
 }
+
+// crashedIdle reports whether the worker died after it had loaded its code, and while it ran no call.
+func (m *gone) crashedIdle() bool { return m.cause == crashed && m.exit.Loaded && !m.interrupted }
 
 // expire fails the running call after it exceeded a limit, and releases the calls behind it.
 func (e *executor) expire(c actor.Context, why *messages.Failure, exit Exited) {

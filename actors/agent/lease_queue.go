@@ -14,7 +14,8 @@ type lease struct {
 	aborted bool  // cancelled while it was with the worker
 	began   int64 // microseconds: its worker was ended while it ran, and it is to run again; 0: it has not begun
 
-	awaitsRestart bool // the partition has yet to allow the interrupted attempt to start again
+	awaitsRestart   bool // the partition has yet to allow the interrupted attempt to start again
+	foundDeadWorker bool // it was sent to a worker that died before starting it
 
 	read  *read // nil unless it is a read
 	stays bool  // it waits even for a slow read

@@ -36,9 +36,11 @@ var finishOptions = options[*Done]{
 }
 
 var exitOptions = options[*gone]{
-	{"timed-out", "its call has reached the time limit", func(m *gone, _ argument) { m.cause = timedOut }},
-	{"replaced", "the node has stopped it", func(m *gone, _ argument) { m.cause = replaced }},
+	{"timed-out", "its call has reached the time limit", func(m *gone, _ argument) { m.cause, m.interrupted = timedOut, false }},
+	{"replaced", "the node has stopped it", func(m *gone, _ argument) { m.cause, m.interrupted = replaced, false }},
 	{"interrupted", "its call had started", func(m *gone, _ argument) { m.interrupted = true }},
+	{"idle", "it has crashed before it started a call", func(m *gone, _ argument) { m.interrupted = false }},
+	{"importing", "it has crashed while it imported pinned code", func(m *gone, _ argument) { m.interrupted, m.exit.Loaded = false, false }},
 	{"sets-tags", "the call a had set the tag a=1", func(m *gone, _ argument) {
 		m.exit.Unfinished = []*Done{{Call: named("a").call, Attempt: 1, SetTags: []string{"a=1"}}}
 	}},
@@ -62,7 +64,7 @@ var workerCommands = []sceneCommand[*slotScene]{
 		s.receive(&gone{generation: s.nextGeneration(), exit: Exited{Reason: "cannot import"}})
 	}},
 	{exitOptions.usage("worker-exits"), exitOptions.help("The worker's process exits. Without options, it has crashed."), func(s *slotScene, l *script.Line) {
-		s.receive(exitOptions.apply(l, &gone{generation: s.generation(), exit: Exited{Reason: "killed", Log: []byte("output")}}))
+		s.receive(exitOptions.apply(l, &gone{generation: s.generation(), interrupted: true, exit: Exited{Reason: "killed", Log: []byte("output"), Loaded: true}}))
 	}},
 	{"worker-stopped", "The worker that the slot has stopped is gone.", func(s *slotScene, _ *script.Line) { s.receive(&actor.Terminated{Who: stagePID("worker")}) }},
 	{"worker-lacks RESOURCE", "A new worker waits for units of a resource.", func(s *slotScene, l *script.Line) {

@@ -53,7 +53,7 @@ func (b *nodeBlobs) play(p *Pipe, frames ...[]byte) (done *Done, err error) {
 		return nil, err
 	}
 	stream := slices.Concat(frameOf(frameReady), frameOf(frameBegun, firstCall), slices.Concat(frames...))
-	err = p.Run(bytes.NewReader(stream), func(some ...Event) { done, _ = some[len(some)-1].(*Done) })
+	_, err = p.Run(bytes.NewReader(stream), func(some ...Event) { done, _ = some[len(some)-1].(*Done) })
 	return done, err
 }
 
@@ -93,7 +93,7 @@ func TestAppendTakesTheBlobsThatItNames(t *testing.T) {
 	var events []Event
 	stream := slices.Concat(frameOf(frameReady), frameOf(frameBegun, firstCall), chunkFrame(1, 1, "item"), chunkFrame(2, 1, "result"),
 		frameOf(frameAppend, firstCall, "\x00\x00\x00\x00\x00", `{"$flow.blob":"new:1"}`), doneFrame(messages.Outcome_EXCEPTION, ""))
-	if err := p.Run(bytes.NewReader(stream), func(some ...Event) { events = append(events, some...) }); err != nil {
+	if _, err := p.Run(bytes.NewReader(stream), func(some ...Event) { events = append(events, some...) }); err != nil {
 		t.Fatal(err)
 	}
 	item, done := events[2].(Append), events[3].(*Done)

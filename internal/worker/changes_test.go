@@ -82,7 +82,7 @@ func respond(t *testing.T, frames ...[]byte) (events []Event, acks []byte, err e
 	}
 	requests.Reset()
 	all := slices.Concat(frameOf(frameReady), frameOf(frameBegun, firstCall), slices.Concat(frames...))
-	err = p.Run(bytes.NewReader(all), func(some ...Event) {
+	_, err = p.Run(bytes.NewReader(all), func(some ...Event) {
 		for _, e := range some {
 			if e, ok := e.(Append); ok {
 				p.Appended(e.Call, e.Attempt)
@@ -171,7 +171,7 @@ func TestWorkerIsNotIdleWhileOutputIsCollected(t *testing.T) {
 		t.Fatal(err)
 	}
 	frames := slices.Concat(frameOf(frameReady), frameOf(frameBegun, firstCall), doneFrame(messages.Outcome_OK, "1"))
-	if err := p.Run(bytes.NewReader(frames), func(...Event) {}); err != nil || idle || !p.idle() {
+	if _, err := p.Run(bytes.NewReader(frames), func(...Event) {}); err != nil || idle || !p.idle() {
 		t.Errorf("idle while collecting: %v; idle afterwards: %v; error: %v", idle, p.idle(), err)
 	}
 }

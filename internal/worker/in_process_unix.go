@@ -122,7 +122,7 @@ func (p *InProcess) start(env messages.Environment) error {
 	}()
 	p.background.Go(func() { p.admit(ctx) })
 	p.background.Go(func() {
-		if err := p.pipe.Run(p.responses, p.handleEvents); err != nil && ctx.Err() == nil {
+		if _, err := p.pipe.Run(p.responses, p.handleEvents); err != nil && ctx.Err() == nil {
 			p.config.Fail(err)
 		}
 	})

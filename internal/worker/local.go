@@ -203,7 +203,7 @@ func (l *Local) start() error {
 	go func() {
 		defer close(l.events)
 		defer ourAnswers.Close()
-		_ = l.pipe.Run(ourAnswers, func(events ...Event) { // after an invalid frame, Run reports that the worker has died
+		_, _ = l.pipe.Run(ourAnswers, func(events ...Event) { // after an invalid frame, Run reports that the worker has died
 			for _, e := range events {
 				l.events <- e
 			}

@@ -65,10 +65,10 @@ func (p *Pipe) calls(records []sent, works []Work) (n int, err error) {
 	return n, errors.Join(err, writeErr)
 }
 
-// Run tells the worker's events, but Exited, until its answers end. It gives
-// what the worker has sent in place of an answer, if that is why.
-func (p *Pipe) Run(answers io.Reader, events func(...Event)) error {
-	_, err := p.read(answers, events)
+// Run delivers the worker's events, except Exited, until its responses end. It reports whether the
+// worker became ready, and returns an error if the worker sent invalid data.
+func (p *Pipe) Run(answers io.Reader, events func(...Event)) (loaded bool, err error) {
+	loaded, err = p.read(answers, events)
 	p.end("")
-	return err
+	return loaded, err
 }

@@ -30,7 +30,7 @@ func spoken(t *testing.T, v Vice, calls int) (events []string, err error) {
 	requests.close() // there are no more
 	c.run()
 	answers.close()
-	err = pipe.Run(answers, func(some ...worker.Event) {
+	_, err = pipe.Run(answers, func(some ...worker.Event) {
 		for _, e := range some {
 			events = append(events, inWords(e))
 		}

@@ -78,12 +78,13 @@ func (n Workers) Start(_ context.Context, env messages.Environment, events func(
 	}()
 	go func() {
 		reason := "was stopped"
-		if err := w.Run(answers, events); err != nil {
+		loaded, err := w.Run(answers, events)
+		if err != nil {
 			reason = "was terminated: it sent invalid data instead of a valid response: " + err.Error()
 		}
 		w.Kill()
 		<-gone
-		events(worker.Exited{Reason: reason, Unfinished: w.Unfinished()})
+		events(worker.Exited{Reason: reason, Loaded: loaded, Unfinished: w.Unfinished()})
 	}()
 	return w, nil
 }

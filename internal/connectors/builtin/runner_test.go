@@ -44,7 +44,7 @@ func connect(t *testing.T, s settings) *connection {
 	}()
 	go func() {
 		defer close(c.events)
-		if err := c.pipe.Run(fromWorker, func(some ...worker.Event) {
+		if _, err := c.pipe.Run(fromWorker, func(some ...worker.Event) {
 			for _, e := range some {
 				c.events <- e
 			}
