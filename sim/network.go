@@ -249,7 +249,8 @@ func (n *network) close(m *machine, number uint32) {
 // resets breaks all streams between two machines, at both ends.
 func (n *network) resets(a, b *machine) {
 	for _, number := range a.streams() {
-		if e := a.ends[number]; e.other != nil && e.other.machine == b {
+		// A guest reacts to a reset immediately, and may close its other streams.
+		if e := a.ends[number]; e != nil && e.other != nil && e.other.machine == b {
 			n.giveUp(e)
 		}
 	}
