@@ -7,7 +7,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
-	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
@@ -69,6 +69,6 @@ func undeliverable(ctx *apply.Context, from messages.GroupID, seq uint64, subjec
 func delivered(ctx *apply.Context, d *messages.Delivered) *messages.Reply {
 	outbox.Drop(ctx.Tx, messages.GroupID(d.To), d.Seq)
 	values.DropNames(ctx, value.Arrived(ctx.Tx, messages.GroupID(d.To), d.Seq))
-	calls.OutboxAcknowledged(ctx)
+	moves.OutboxAcknowledged(ctx)
 	return &messages.Reply{}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
-	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -14,7 +13,7 @@ import (
 // FormerOwner reports whether this shard has accepted a key under an earlier route. It applies the probe to
 // a state that it discards, so its answer follows the same rules as that to a repeated call.
 func FormerOwner(view kv.View, group messages.GroupID, q *messages.FormerOwnerQuery, now int64) (*messages.FormerOwnerAnswer, error) {
-	ctx := apply.New(kv.NewOverlay(view), group, now, &apply.Recent{Uncached: true}, gates.Deliver)
+	ctx := newContext(kv.NewOverlay(view), group, now, &apply.Recent{Uncached: true})
 	k, ok := ctx.Socket(q.Socket)
 	if !ok {
 		return &messages.FormerOwnerAnswer{}, nil

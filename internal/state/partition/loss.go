@@ -10,10 +10,9 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
-	"github.com/elasticcode/flow/internal/state/partition/apply"
-	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -99,10 +98,10 @@ func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affe
 	if _, err := m.ApplyEntry(tx, index, now, commands); err != nil {
 		return a, err
 	}
-	ctx := apply.New(tx, m.Group, now, &m.recent, gates.Deliver)
+	ctx := newContext(tx, m.Group, now, &m.recent)
 	ctx.ReceivePlaceholder = gates.DeliverPlaceholder
 	ctx.Begin()
-	a.Coming = calls.SettleMoves(ctx, loss.Partition)
+	a.Coming = moves.SettleMoves(ctx, loss.Partition)
 	durable.RepeatAnswers(ctx, loss.Partition)
 	ctx.Changed = true // it sets timers
 	ctx.Save()
@@ -200,10 +199,10 @@ func voidMessages(tx kv.Tx, to messages.GroupID) error {
 // AwaitActors makes an emptied partition hold the calls of the actors that are on their way to it. coming is
 // from the other partitions' WriteOff. The partition must already have its configuration.
 func (m *Machine) AwaitActors(tx kv.Tx, now int64, coming []*messages.MoveActors) {
-	ctx := apply.New(tx, m.Group, now, &m.recent, gates.Deliver)
+	ctx := newContext(tx, m.Group, now, &m.recent)
 	ctx.Begin()
 	for _, announcement := range coming {
-		calls.ReceiveActors(ctx, announcement)
+		moves.ReceiveActors(ctx, announcement)
 	}
 	ctx.Changed = true
 	ctx.Save()
@@ -212,7 +211,7 @@ func (m *Machine) AwaitActors(tx kv.Tx, now int64, coming []*messages.MoveActors
 // RejectOldKeys makes an emptied partition reject the UUIDv7 idempotency keys that were created
 // before now, because it cannot tell whether their calls have run.
 func (m *Machine) RejectOldKeys(tx kv.Tx, now int64) {
-	ctx := apply.New(tx, m.Group, now, &m.recent, gates.Deliver)
+	ctx := newContext(tx, m.Group, now, &m.recent)
 	ctx.Begin()
 	ctx.Partition.Forgotten, ctx.Changed = now/1000, true
 	ctx.Save()

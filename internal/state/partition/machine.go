@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/requests"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
@@ -83,9 +84,8 @@ func (m *Machine) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messa
 		m.recent = apply.Recent{Uncached: true}
 	}
 	m.next = index + 1
-	ctx := apply.New(tx, m.Group, now, &m.recent, gates.Deliver)
-	ctx.Supports, ctx.WorkCap, ctx.Send, ctx.Journals = m.Supports, m.WorkCap, requests.Send, durable.Journals{}
-	ctx.ReceivePlaceholder = gates.DeliverPlaceholder
+	ctx := newContext(tx, m.Group, now, &m.recent)
+	ctx.Supports, ctx.WorkCap = m.Supports, m.WorkCap
 	results = make([]messages.Result, 0, len(commands))
 	decoded, undecodable := decodeAhead(ctx, commands)
 	for _, c := range decoded {
@@ -100,6 +100,13 @@ func (m *Machine) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messa
 	}
 	ctx.Save()
 	return results, nil
+}
+
+// newContext returns a context in which calls can be accepted and ended.
+func newContext(tx kv.Tx, group messages.GroupID, now int64, recent *apply.Recent) *apply.Context {
+	ctx := apply.New(tx, group, now, recent, gates.Deliver)
+	ctx.Send, ctx.Journals, ctx.Moves, ctx.ReceivePlaceholder = requests.Send, durable.Journals{}, moves.Protocol{}, gates.DeliverPlaceholder
+	return ctx
 }
 
 // applyCommand applies one command of the entry.
@@ -136,7 +143,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, actorindex.Commands, actorimport.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
+		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, moves.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
 		all[c.Type] = c
 	}
 	return all
@@ -146,7 +153,6 @@ var handlers = func() map[messages.CommandType]apply.Command {
 var own = []apply.Command{
 	apply.On(cancel), apply.On(steer), apply.On(retryNow), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
 	apply.On(configureProcessor), apply.On(configureSocket), apply.Always(removeSocket), apply.Always(removeProcessor),
-	apply.Always(calls.ConfigureClass), apply.Always(calls.ReceiveActors), apply.Always(calls.WantActor),
 	apply.On(retainCode), apply.Always(setDiskHold),
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/ratelimits"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
@@ -137,11 +138,11 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 	case timer.PurgeClass:
 		return calls.PurgeClass(ctx, t, budget)
 	case timer.MoveActors:
-		return calls.MoveActors(ctx, t, budget)
+		return moves.MoveActors(ctx, t, budget)
 	case timer.RelayHeldReads:
-		return calls.RelayHeldReads(ctx, t, budget)
+		return moves.RelayHeldReads(ctx, t, budget)
 	case timer.AdmitHeld:
-		return calls.AdmitHeld(ctx, t, budget)
+		return moves.AdmitHeld(ctx, t, budget)
 	case timer.BuildIndex:
 		return actorindex.BuildIndex(ctx, t, budget)
 	case timer.LoadIndex:

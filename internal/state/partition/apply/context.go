@@ -54,6 +54,7 @@ type Context struct {
 	// Send creates the call or workflow that a method has submitted. The machine supplies it too.
 	Send     func(ctx *Context, parent *call.Record, r *messages.Request, id messages.CallID, step *messages.Step)
 	Journals Journals
+	Moves    Moves
 
 	Prefetcher kv.Prefetcher // nil if the store has none
 

@@ -166,7 +166,7 @@ func route(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *message
 
 // arrive applies the rules of a due call's key, and writes its record.
 func arrive(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	if holdForActor(ctx, k, rec) {
+	if k.Class != 0 && k.Config.Route != nil && ctx.Moves.Hold(ctx, k, rec) {
 		return
 	}
 	if rec.Keyed() && rec.Supervised() {

@@ -28,15 +28,16 @@ func EndDeadlocks(ctx *apply.Context, id messages.CallID) {
 		s := search{ctx: ctx, start: id, returns: map[messages.CallID]bool{}}
 		s.follow(id, false)
 		for _, rec := range s.victims {
-			failDeadlocked(ctx, rec)
+			FailDeadlocked(ctx, rec)
 		}
 		for _, wait := range s.heldVictims {
-			failHeld(ctx, wait.Class, wait.Held)
+			ctx.Moves.FailHeld(ctx, wait.Class, wait.Held)
 		}
 	})
 }
 
-func failDeadlocked(ctx *apply.Context, rec *call.Record) {
+// FailDeadlocked fails a call that waits for a key or an actor with the error deadlock.
+func FailDeadlocked(ctx *apply.Context, rec *call.Record) {
 	k := ctx.MustSocket(rec.Socket)
 	Fail(ctx, k, withdraw(ctx, k, call.Place{Seq: rec.Seq}, false), deadlock(k.Config.Name, rec.MailboxKey))
 }
@@ -57,7 +58,7 @@ func BlockParent(ctx *apply.Context, c *messages.BlockParent) (*messages.Reply, 
 	wait.Block(ctx.Tx, messages.CallIDFrom(c.Parent), id)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	if rec.Held == messages.Hold_HOLD_MOVING {
-		heldCallBlocks(ctx, rec)
+		ctx.Moves.HeldCallBlocks(ctx, rec)
 	}
 	EndDeadlocks(ctx, id)
 	return &messages.Reply{}, nil

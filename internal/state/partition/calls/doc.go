@@ -10,7 +10,6 @@
 //   - A key (state/keyed) has its permits, its rate, its followers and its cached result.
 //   - An actor (state/actor) has a state and reminders. Packages actordata and actorindex maintain its
 //     other records.
-//   - A spread class (state/move) has a route, and a record for each actor that is moving between shards.
 //   - A stream (state/item) has the items and the checkpoint of a call.
 //
 // # States
@@ -34,5 +33,5 @@
 // # Scenarios
 //
 // See calls.txt, retries.txt and actors.txt in internal/state/scenario/testdata. The folder calls beside
-// them has the cases of each rule, and the folder shards those of relays and moving actors.
+// them has the cases of each rule, and the folder shards those of relays.
 package calls

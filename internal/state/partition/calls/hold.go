@@ -97,7 +97,7 @@ func Due(ctx *apply.Context, seq uint64) {
 	wasLeftBehind, followsActor := k.Class != 0 && rec.Scope == 0, rec.IsReader() && !rec.Reminder
 	if wasLeftBehind || followsActor {
 		if to := partitionFor(ctx, k, rec); to != ctx.Group {
-			relayAdmitted(ctx, k, rec, to)
+			RelayAdmitted(ctx, k, rec, to)
 			return
 		}
 	}

@@ -43,14 +43,14 @@ func assignKey(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *mes
 			rec.Kind = k.Config.Kind
 		}
 	}
-	if rec.Keyed() && isHeldByAncestor(ctx, keyed.Of(rec.Call), rec.Step.GetHolds()) {
+	if rec.Keyed() && IsHeldByAncestor(ctx, keyed.Of(rec.Call), rec.Step.GetHolds()) {
 		return deadlock(k.Config.Name, rec.MailboxKey)
 	}
 	return limitDeadlock(ctx, k, rec)
 }
 
-// isHeldByAncestor reports whether one of a call's waiting ancestors holds a key. holds is from HeldKeys.
-func isHeldByAncestor(ctx *apply.Context, id keyed.ID, holds []string) bool {
+// IsHeldByAncestor reports whether one of a call's waiting ancestors holds a key. holds is from HeldKeys.
+func IsHeldByAncestor(ctx *apply.Context, id keyed.ID, holds []string) bool {
 	if len(holds) == 0 {
 		return false
 	}

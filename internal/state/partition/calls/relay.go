@@ -56,8 +56,8 @@ func relay(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.G
 	sendLeader(ctx, k, rec, to)
 }
 
-// relayAdmitted relays an admitted method that has never started, and is in no mailbox.
-func relayAdmitted(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
+// RelayAdmitted relays an admitted method that has never started, and is in no mailbox.
+func RelayAdmitted(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
 	unhold(ctx, k, rec)
 	dropDeadline(ctx, rec)
 	isDurable := rec.Kind.Durable()

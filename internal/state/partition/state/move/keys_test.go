@@ -48,7 +48,7 @@ func TestEveryKeyOfAnActorDeclaresWhetherItTravels(t *testing.T) {
 	delete(found, "state/keyed/key.go prefix") // Scan takes the prefix of another entry
 	for key := range found {
 		if actorKeys[key] == "" {
-			t.Errorf("actorKeys lacks %s; make calls/actor_departures.go send it with its actor, or declare why it stays", key)
+			t.Errorf("actorKeys lacks %s; make moves/departures.go send it with its actor, or declare why it stays", key)
 		}
 	}
 	for key := range actorKeys {

@@ -1,5 +1,5 @@
 // Package move stores where the actors of a spread class belong, and which of them are on their way.
-// Package calls moves them. This package also indexes relayed calls.
+// Package moves transfers them. This package also indexes relayed calls.
 //
 // Store keys, where CLASS is a processor's ID and a class's name, and ACTOR is CLASS and an actor's ID:
 //

@@ -1,7 +1,8 @@
-package calls
+package moves
 
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -38,7 +39,7 @@ func (d *departures) receiveWait(m *messages.WantActor) {
 	if willLeave := t.Leaves != 0 || t.Awaits(m.Version-1); !willLeave {
 		return
 	}
-	if isHeldByAncestor(ctx, d.id(t.Actor), m.Holds) {
+	if calls.IsHeldByAncestor(ctx, d.id(t.Actor), m.Holds) {
 		failHeld(ctx, d.Name, held)
 		return
 	}
@@ -49,7 +50,7 @@ func (d *departures) receiveWait(m *messages.WantActor) {
 		wait.Add(ctx.Tx)
 	}
 	passWaitOn(ctx, d.Class, t, m, m.Version-1)
-	EndDeadlocks(ctx, held)
+	calls.EndDeadlocks(ctx, held)
 }
 
 // dropRoundWaits deletes some waits for the actors of the round, and reports whether none are left.
@@ -66,6 +67,11 @@ func (d *departures) dropRoundWaits() bool {
 	return true
 }
 
+// FailHeld implements apply.Moves.
+func (Protocol) FailHeld(ctx *apply.Context, class move.Name, id messages.CallID) {
+	failHeld(ctx, class, id)
+}
+
 // failHeld ends a call of any partition with the error deadlock, if it is still waiting for its actor to arrive.
 func failHeld(ctx *apply.Context, class move.Name, id messages.CallID) {
 	if id.Partition() != ctx.Group {
@@ -74,14 +80,14 @@ func failHeld(ctx *apply.Context, class move.Name, id messages.CallID) {
 	}
 	if place, ok := call.Find(ctx.Tx, id); ok {
 		if rec := call.At(ctx.Tx, place); rec.Held == messages.Hold_HOLD_MOVING {
-			failDeadlocked(ctx, rec)
+			calls.FailDeadlocked(ctx, rec)
 		}
 	}
 }
 
-// heldCallBlocks registers the wait of a held call again, because it now blocks its parent.
-func heldCallBlocks(ctx *apply.Context, rec *call.Record) {
-	if c := classRoute(ctx, ctx.MustSocket(rec.Socket)); c != nil {
+// HeldCallBlocks implements apply.Moves.
+func (Protocol) HeldCallBlocks(ctx *apply.Context, rec *call.Record) {
+	if c := calls.ClassRoute(ctx, ctx.MustSocket(rec.Socket)); c != nil {
 		if version, ok := c.HeldVersion(ctx.Tx, rec.MailboxKey, rec.Seq); ok {
 			registerWait(ctx, c, c.Transit(ctx.Tx, rec.MailboxKey), rec, version)
 		}

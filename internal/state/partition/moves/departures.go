@@ -1,4 +1,4 @@
-package calls
+package moves
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -170,16 +171,16 @@ func (d *departures) sweepCalls() {
 	var places []call.Place
 	k, ok := ctx.Socket(d.Unswept[0])
 	if ok {
-		places = OpenCalls(ctx, k, d.SweepFrom, d.ctx.MaxWork())
+		places = calls.OpenCalls(ctx, k, d.SweepFrom, d.ctx.MaxWork())
 	}
 	for _, place := range places {
 		rec := call.At(ctx.Tx, place)
 		switch d.SweepFrom = place.Seq + 1; {
 		case rec.Scope == 0 || rec.Reminder || !d.leaves(rec.MailboxKey) || rec.Held == messages.Hold_HOLD_MOVING:
 		case rec.Held == messages.Hold_HOLD_DELAYED && rec.Paused:
-			leaveBehind(ctx, Load(ctx, place.Seq))
+			calls.LeaveBehind(ctx, calls.Load(ctx, place.Seq))
 		case rec.Held == messages.Hold_HOLD_DELAYED:
-			relayAdmitted(ctx, k, Load(ctx, place.Seq), d.Owner(rec.MailboxKey))
+			calls.RelayAdmitted(ctx, k, calls.Load(ctx, place.Seq), d.Owner(rec.MailboxKey))
 		case rec.IsReader():
 			t := d.depart(rec.MailboxKey)
 			t.Readers = append(t.Readers, rec.Seq)
@@ -189,14 +190,6 @@ func (d *departures) sweepCalls() {
 	if len(places) < d.ctx.MaxWork() {
 		d.Unswept, d.SweepFrom = d.Unswept[1:], 0
 	}
-}
-
-// leaveBehind separates a paused call from its actor. A copy could start before it is paused, so Due relays the
-// call once it has been resumed.
-func leaveBehind(ctx *apply.Context, rec *call.Record) {
-	countDelayed(ctx, rec, -1)
-	rec.Scope, rec.MailboxKey = 0, ""
-	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
 // mailboxes returns the next actors that have calls or are paused.
@@ -312,7 +305,7 @@ func (d *departures) finish() {
 // isBusy reports whether a call still needs an actor here.
 func (d *departures) isBusy(t *move.Transit) bool {
 	held := d.Held(d.ctx.Tx, t.Actor, 1)
-	return hasCalls(d.ctx, d.id(t.Actor)) || len(held) > 0 && held[0].Version < t.Leaves ||
+	return calls.HasCalls(d.ctx, d.id(t.Actor)) || len(held) > 0 && held[0].Version < t.Leaves ||
 		slices.ContainsFunc(t.Readers, func(seq uint64) bool { return needsState(d.ctx, seq) })
 }
 
@@ -327,14 +320,11 @@ func (d *departures) freeze(t *move.Transit) int {
 	ctx, id := d.ctx, d.id(t.Actor)
 	t.Frozen, t.Readers = true, nil
 	d.SaveTransit(ctx.Tx, t)
-	data := ReadActor(ctx.Tx, id)
+	data := calls.ReadActor(ctx.Tx, id)
 	size := len(data.State)
 	data.State = nil // sendRound reads it again
 	d.Round = append(d.Round, &messages.MovedActor{Version: t.Leaves, Data: data, Active: actor.LoadExpiry(ctx.Tx, id).Active, Paused: keyed.Load(ctx.Tx, id).Paused})
-	for _, r := range actor.Reminders(ctx.Tx, id) {
-		cancelReminder(ctx, r, 0, "the reminder has moved to another shard with its actor")
-	}
-	dropExpiry(ctx, id)
+	calls.StopTimers(ctx, id)
 	return size
 }
 
@@ -372,11 +362,7 @@ func (d *departures) releaseRound() {
 			d.Sent++
 			countActor(&d.SentTo, d.OwnerAt(a.Version, id.Name))
 		}
-		for _, seq := range openCallsOf(ctx, keyed.Load(ctx.Tx, id), apply.MaxWork) { // only internal calls can have come since
-			Stop(ctx, call.Place{Seq: seq}, "the actor has moved to another shard")
-		}
-		DeleteActor(ctx, id, 0)
-		setPaused(ctx, id, false)
+		calls.DeleteMovedActor(ctx, id)
 		t := d.Transit(ctx.Tx, id.Name)
 		t.Leaves, t.Frozen = 0, false
 		d.SaveTransit(ctx.Tx, t)
@@ -384,13 +370,6 @@ func (d *departures) releaseRound() {
 		m.Released = append(m.Released, namedActor(a.Version, id.Name))
 	}
 	d.Round, d.RoundNext = nil, 0
-}
-
-func setPaused(ctx *apply.Context, id keyed.ID, paused bool) {
-	if key := keyed.Load(ctx.Tx, id); key.Paused != paused {
-		key.Paused = paused
-		settleKey(ctx, key)
-	}
 }
 
 // WantActor lets an actor leave before the others, because a call waits for it at its new owner. The answer
@@ -424,11 +403,8 @@ func WantActor(ctx *apply.Context, m *messages.WantActor) *messages.Reply {
 	return &messages.Reply{}
 }
 
-// methodStopped queues an actor that must leave, after one of its calls has ended or left its mailbox.
-func methodStopped(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	if k.Class == 0 || ctx.Processor(k.Config.Processor).Config.GetShards() == 0 || rec.Scope == 0 {
-		return
-	}
+// MethodStopped implements apply.Moves.
+func (Protocol) MethodStopped(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	c := move.Load(ctx.Tx, move.ClassOf(k))
 	if c == nil {
 		return

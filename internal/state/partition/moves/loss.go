@@ -1,10 +1,11 @@
-package calls
+package moves
 
 import (
 	"math"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/storedmap"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -59,7 +60,7 @@ func (d *departures) settleTransits(lost messages.GroupID) (coming []*messages.M
 			}
 		}
 		if mayLackEntries := t.Receiving && d.OwnerAt(t.Awaited[0]-1, actorID) == lost && storedmap.Load(ctx.Tx, d.id(actorID)) != nil; mayLackEntries {
-			DeleteActor(ctx, d.id(actorID), 0)
+			calls.DeleteActor(ctx, d.id(actorID), 0)
 		}
 		if t.BusyAt == uint32(lost) {
 			t.BusyAt = 0

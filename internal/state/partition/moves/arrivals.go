@@ -1,13 +1,13 @@
-package calls
+package moves
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -80,7 +80,7 @@ func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
 				countActor(&c.ReceivedFrom, c.OwnerAt(a.Version-1, id.Name))
 			}
 		})
-		restoreActor(ctx, id, a)
+		calls.RestoreActor(ctx, id, a)
 	}
 	if len(a.Data.Maps) > 0 {
 		maps := storedmap.Load(ctx.Tx, id)
@@ -89,25 +89,6 @@ func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
 		}
 		maps.Write(ctx.Tx, "", a.Data.Maps)
 		actordata.AttachMaps(ctx, id, maps)
-	}
-}
-
-// restoreActor stores all of an actor but its maps. Its tag, its expiry and its due times continue.
-func restoreActor(ctx *apply.Context, id keyed.ID, a *messages.MovedActor) {
-	if len(a.Data.State) > 0 {
-		saveState(ctx, id, "", actor.State{Tag: a.Tag, Updated: a.Data.Written, JSON: a.Data.State})
-	}
-	if class, _ := actor.LoadClass(ctx.Tx, id.Scope); a.Active != 0 && class.Expire > 0 {
-		expiry := actor.Expiry{Active: min(a.Active, ctx.Now), Timer: max(a.Active+apply.Micros(class.Expire), ctx.Now)}
-		expiry.Save(ctx.Tx, id)
-		ctx.SetTimer(ExpiryTimer(id, expiry.Timer))
-	}
-	setPaused(ctx, id, a.Paused)
-	for _, r := range a.Data.Reminders {
-		if k, ok := MethodSocket(ctx, id.Scope, r.Method); ok {
-			callID := messages.DeriveCallID(fmt.Sprint(id.Name, "/", r.Due), "move "+k.ID, uint64(a.Version), ctx.Group)
-			RestoreReminder(ctx, k, callID, id, r)
-		}
 	}
 }
 
@@ -129,17 +110,17 @@ func relayHeldReads(ctx *apply.Context, name move.Name, actorID string, from uin
 	if t.BusyAt == 0 || t.Leaves != 0 {
 		return 0
 	}
-	calls := name.HeldFrom(ctx.Tx, actorID, from, budget+1)
-	for i, held := range calls {
+	waiting := name.HeldFrom(ctx.Tx, actorID, from, budget+1)
+	for i, held := range waiting {
 		if i == budget {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.RelayHeldReads, Target: name.String() + timer.Seq(held.Seq) + actorID})
 			break
 		}
 		if rec := call.At(ctx.Tx, call.Place{Seq: held.Seq}); rec.IsReader() && !rec.Reminder {
-			relayAdmitted(ctx, ctx.MustSocket(rec.Socket), Load(ctx, held.Seq), messages.GroupID(t.BusyAt))
+			calls.RelayAdmitted(ctx, ctx.MustSocket(rec.Socket), calls.Load(ctx, held.Seq), messages.GroupID(t.BusyAt))
 		}
 	}
-	return len(calls)
+	return len(waiting)
 }
 
 // RelayHeldReads continues to relay the reads that wait for a busy actor. It returns the amount of work.
@@ -194,15 +175,10 @@ func admitHeld(ctx *apply.Context, name move.Name, actorID string, budget int) (
 				ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.AdmitHeld, Target: name.String() + actorID})
 				return
 			}
-			rec := Load(ctx, held.Seq)
+			rec := calls.Load(ctx, held.Seq)
 			k := ctx.MustSocket(rec.Socket)
-			unhold(ctx, k, rec)
 			noteLeaving(ctx, c, t, rec)
-			if rec.Keyed() && rec.Supervised() {
-				EndDeadlocks(ctx, rec.ID())
-			}
-			enterMailboxUntil(ctx, k, rec, rec.Expires)
-			ctx.Settle(k)
+			calls.AdmitMoved(ctx, k, rec)
 			admitted++
 		}
 	})
