@@ -1,24 +1,26 @@
 package repotest
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 )
 
-const addressList = "tools/site/addresses.txt"
+const (
+	addressList  = "tools/site/addresses.txt" // each address with its subject
+	redirectList = "tools/site/redirects.txt" // each old address with its new one
+)
 
-// publishedAddresses returns the subject of each address in the list.
-func publishedAddresses(t *testing.T) map[string]string {
+// readAddresses returns the words that follow each address in a list.
+func readAddresses(t *testing.T, list string) map[string]string {
 	t.Helper()
-	text, err := os.ReadFile(addressList)
+	text, err := os.ReadFile(list)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,8 +32,6 @@ func publishedAddresses(t *testing.T) map[string]string {
 	}
 	return subjects
 }
-
-var movedTo = regexp.MustCompile(`\A#.*\n+Moved to \[[^]]+\]\(([^)#]+)(#[^)]+)?\)`)
 
 // textAt returns the page at an address, or the section with its subsections.
 func textAt(files fs.FS, address string) (string, error) {
@@ -59,12 +59,9 @@ func textAt(files fs.FS, address string) (string, error) {
 
 // leadsTo returns an error unless the text at an address, or at the place that it moved to,
 // contains the subject.
-func leadsTo(files fs.FS, address, subject string) error {
+func leadsTo(files fs.FS, redirects map[string]string, address, subject string) error {
+	address = cmp.Or(redirects[address], address)
 	text, err := textAt(files, address)
-	if moved := movedTo.FindStringSubmatch(text); moved != nil {
-		address = path.Join(path.Dir(address), moved[1]) + moved[2]
-		text, err = textAt(files, address)
-	}
 	if err == nil && (subject == "" || !strings.Contains(strings.Join(strings.Fields(text), " "), subject)) {
 		return fmt.Errorf("%s does not mention %q", address, subject)
 	}
@@ -72,8 +69,8 @@ func leadsTo(files fs.FS, address, subject string) error {
 }
 
 func TestAddressesAreFollowedToTheirSubject(t *testing.T) {
+	redirects := map[string]string{"docs/old.md": "docs/new.md#disks"}
 	files := fstest.MapFS{
-		"docs/old.md": {Data: []byte("# Old\n\nMoved to [Disks](new.md#disks).\n")},
 		"docs/new.md": {Data: []byte("# New\n## Disks\n```\n# comment\n```\n### Full\nfree\nspace\n## Clocks\nNTP\n")},
 	}
 	for _, c := range []struct {
@@ -89,16 +86,28 @@ func TestAddressesAreFollowedToTheirSubject(t *testing.T) {
 		{"docs/new.md", "", false},
 		{"docs/gone.md", "NTP", false},
 	} {
-		if err := leadsTo(files, c.address, c.subject); (err == nil) != c.want {
+		if err := leadsTo(files, redirects, c.address, c.subject); (err == nil) != c.want {
 			t.Errorf("%s, %q: got %v, want success to be %t", c.address, c.subject, err, c.want)
 		}
 	}
 }
 
 func TestPublishedAddressesLeadToTheirSubject(t *testing.T) {
-	for address, subject := range publishedAddresses(t) {
-		if err := leadsTo(os.DirFS("."), address, subject); err != nil {
+	redirects := readAddresses(t, redirectList)
+	for address, subject := range readAddresses(t, addressList) {
+		if err := leadsTo(os.DirFS("."), redirects, address, subject); err != nil {
 			t.Errorf("a release links to %s, but %v; see %s", address, err, addressList)
+		}
+	}
+}
+
+func TestRedirectsLeadFromAMissingAddressToAnExistingOne(t *testing.T) {
+	for old, current := range readAddresses(t, redirectList) {
+		if _, err := textAt(os.DirFS("."), old); err == nil {
+			t.Errorf("%s exists, but %s sends its readers away", old, redirectList)
+		}
+		if _, err := textAt(os.DirFS("."), current); err != nil {
+			t.Errorf("%s has a broken address: %v", redirectList, err)
 		}
 	}
 }
@@ -106,7 +115,7 @@ func TestPublishedAddressesLeadToTheirSubject(t *testing.T) {
 // TestShippedAddressesAreListed searches the files that users receive, and the strings of the programs.
 func TestShippedAddressesAreListed(t *testing.T) {
 	const address = `docs/[\w/.-]+\.md(#[\w-]+)?`
-	listed := publishedAddresses(t)
+	listed := readAddresses(t, addressList)
 	for pattern, files := range map[string][]string{
 		address:                    {"deploy", "sdk", "ui/src", "messages/*.proto", "cmd/flowcli/commands/scaffold/templates"},
 		`^[^/]*"[^"]*\K` + address: {"cmd/*.go", "internal/*.go", "client/*.go"},

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import os
+import posixpath
 import re
 import textwrap
 from pathlib import Path
@@ -13,6 +15,7 @@ from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
+SITE = Path(__file__).parent
 LINK = re.compile(r"\]\((\.\./[^)#\s]*)(#[^)\s]*)?\)")
 # Unlike GitHub, MkDocs needs a blank line after a list item that has several paragraphs.
 ITEM_AFTER_PARAGRAPH = re.compile(r"(\n\n(?: {2,3}\S.*\n)+)(?=- |\d+\. )")
@@ -24,8 +27,7 @@ UNMARKED_SESSION = re.compile(r"```(?=\n *\$ )")
 LANGUAGE_SECTION = re.compile(r"^### (\w+)\n(.*?)(?=^##)", re.MULTILINE | re.DOTALL)
 # In a guide, a tab is a line with a language's name in bold, and the code blocks that follow it.
 LANGUAGE_TAB = re.compile(r"^\*\*(Python|TypeScript|Go)\*\*\n((?:\n```\w*\n(?:(?!```).*\n)*```\n)+)", re.MULTILINE)
-# A page that only keeps an old address working. addresses.txt has the rules.
-MOVED = re.compile(r"#.*\n+Moved to \[")
+ADDRESS = r"docs/(\S+\.md)(#\S+)?"
 # Search ranks a guide above a reference page with the same words.
 BOOSTS = {"guides": 1.0, "operations": 1.0, "reference": 0.7, "internals": 0.5}
 BOOSTS["guides/celery.md"] = 0.7  # it mentions most subjects, but only for readers who use Celery
@@ -53,12 +55,32 @@ def address(path: Path) -> str:
     return f"source/{path.relative_to(ROOT)}" + ("" if path.suffix == ".svg" else ".txt")
 
 
+def read_redirects() -> dict[str, dict[str, tuple[str, str]]]:
+    """Returns the new page and anchor for each old page and anchor. The anchor of a whole page is empty."""
+    redirects: dict[str, dict[str, tuple[str, str]]] = {}
+    for page, anchor, new_page, new_anchor in re.findall(f"^{ADDRESS} +{ADDRESS}$", (SITE / "redirects.txt").read_text("utf-8"), re.MULTILINE):
+        redirects.setdefault(page, {})[anchor] = new_page, new_anchor
+    return redirects
+
+
+REDIRECTS = read_redirects()
+
+
+def redirect_script(page: str) -> str:
+    """Returns a script that sends the readers of a page's old addresses to the new ones."""
+    if page not in REDIRECTS:
+        return ""
+    urls = {old: f"{posixpath.relpath(new.removesuffix('.md'), page.removesuffix('.md'))}/{anchor}" for old, (new, anchor) in REDIRECTS[page].items()}
+    return f'\n<script>{{ const urls = {json.dumps(urls)}, url = urls[location.hash] ?? urls[""]; if (url) location.replace(url); }}</script>\n'
+
+
 def on_files(files: Any, config: Any) -> None:
-    """Adds the stylesheet and copies of the repository's files that pages link to, and unlists moved pages."""
-    for page in files.documentation_pages():
-        if MOVED.match(page.content_string):
-            page.inclusion = InclusionLevel.NOT_IN_NAV
-    files.append(File.generated(config, "site.css", abs_src_path=str(Path(__file__).with_name("site.css"))))
+    """Adds the stylesheet, copies of the repository's files that pages link to, and the pages that have moved."""
+    for page, anchors in REDIRECTS.items():
+        if "" in anchors:
+            link = posixpath.relpath(anchors[""][0], posixpath.dirname(page) or ".") + anchors[""][1]
+            files.append(File.generated(config, page, content=f"# This page has [moved]({link})\n", inclusion=InclusionLevel.NOT_IN_NAV))
+    files.append(File.generated(config, "site.css", abs_src_path=str(SITE / "site.css")))
     linked = {outside(page.src_uri, target) for page in files.documentation_pages() for target, _ in LINK.findall(page.content_string)}
     for path in sorted(path for path in linked if path and path.exists()):
         content = path.read_bytes() if path.is_file() else "\n".join(sorted(os.listdir(path))).encode()
@@ -75,7 +97,7 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     """Points links to those copies, and sets the page's rank in searches."""
     name: str = page.file.src_uri
     boost = BOOSTS.get(name, BOOSTS.get(name.partition("/")[0], OTHER_BOOST))
-    page.meta["search"] = {"boost": boost, "exclude": name.startswith(UNSEARCHED) or bool(MOVED.match(markdown))}
+    page.meta["search"] = {"boost": boost, "exclude": name.startswith(UNSEARCHED) or "" in REDIRECTS.get(name, {})}
 
     def replace(link: re.Match[str]) -> str:
         path = outside(name, link[1])
@@ -83,15 +105,15 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
 
     tabs = LANGUAGE_SECTION if name == "README.md" else LANGUAGE_TAB
     markdown = tabs.sub(lambda tab: f'=== "{tab[1]}"\n' + textwrap.indent(tab[2], "    "), markdown + "\n")
-    return LINK.sub(replace, for_mkdocs(markdown))
+    return LINK.sub(replace, for_mkdocs(markdown)) + redirect_script(name)
 
 
 def on_post_build(config: Any) -> None:
     """Replaces the theme's search, and fails if the site lacks a page or an anchor that a release links to."""
     (worker,) = Path(config.site_dir, "assets/javascripts/workers").glob("search.*.js")
-    worker.write_bytes(Path(__file__).with_name("search.js").read_bytes())
-    for line in Path(__file__).with_name("addresses.txt").read_text("utf-8").splitlines():
-        if found := re.match(r"docs/(\S+)\.md(?:#(\S+))?", line):
-            page = Path(config.site_dir, found[1], "index.html")
-            if not page.exists() or (found[2] and f'id="{found[2]}"' not in page.read_text("utf-8")):
-                raise PluginError(f"the site lacks {found[0]}, which addresses.txt lists")
+    worker.write_bytes((SITE / "search.js").read_bytes())
+    for old_page, old_anchor in re.findall(f"^{ADDRESS}", (SITE / "addresses.txt").read_text("utf-8"), re.MULTILINE):
+        name, anchor = REDIRECTS.get(old_page, {}).get(old_anchor, (old_page, old_anchor))
+        page = Path(config.site_dir, name.removesuffix(".md"), "index.html")
+        if not page.exists() or (anchor and f'id="{anchor[1:]}"' not in page.read_text("utf-8")):
+            raise PluginError(f"the site lacks {old_page}{old_anchor}, which addresses.txt lists")

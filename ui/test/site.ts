@@ -109,3 +109,17 @@ test("a pipe in a table's code has no backslash", async () => {
   const { page } = await visit("/reference/functions/");
   await page.getByRole("cell", { name: "Optional[X], X | None", exact: true }).waitFor();
 });
+
+test("an old address leads to the page or section that has moved", async () => {
+  for (const [old, current] of Object.entries({
+    "/API/": "/reference/api/",
+    "/guides/execution/#snooze": "/guides/retries/#snooze",
+    "/guides/execution/#unknown": "/guides/tasks/",
+    "/operations/trouble/#durable-calls-stall": "/operations/trouble/#retries-keep-failing",
+    "/operations/trouble/#full-disk": "/operations/trouble/#full-disk",
+  })) {
+    const { page } = await visit("/");
+    await page.evaluate((url) => location.assign(url), old);
+    await page.waitForURL(origin + current);
+  }
+});
