@@ -18,7 +18,7 @@ from typing import Any, Callable
 import functions
 import sending
 import sharded
-from network import CELERY, HERE, ROOT, Network, ask, create, get, list_calls, timeout, until, update
+from network import CELERY, HERE, ROOT, TIMEOUT, Network, ask, create, get, list_calls, until, update
 from sending import Call
 
 from elasticcode import Actor, Result, Socket, event, pipeline, sleep, testing
@@ -52,7 +52,7 @@ class Adapter:
         self.send(calls)
 
     def value(self, id: str) -> Any:
-        return Result(id).get(timeout())
+        return Result(id).get(TIMEOUT)
 
 
 class Python(Adapter):
@@ -63,7 +63,7 @@ class Python(Adapter):
         return [result.id for result in self._send([{**call, "options": self._options(call)} for call in calls])]
 
     def _options(self, call: Call) -> dict[str, Any]:
-        return call["options"] if self._send is sending.submit_or_enqueue else {"enqueue_timeout": timeout(), **call["options"]}
+        return call["options"] if self._send is sending.submit_or_enqueue else {"enqueue_timeout": TIMEOUT, **call["options"]}
 
 
 class Local(Python):
@@ -91,7 +91,7 @@ def _request(call: Call) -> dict[str, Any]:
 def _post(url: str, body: Any, headers: dict[str, str]) -> Any:
     request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json", **headers})
     try:
-        with urllib.request.urlopen(request, timeout=timeout()) as response:
+        with urllib.request.urlopen(request, timeout=TIMEOUT) as response:
             return json.load(response)
     except urllib.error.HTTPError as error:
         with error:
@@ -171,11 +171,11 @@ class GoSDK(Program):
 
 
 class Released(Program):
-    """The wheel of the last release without policies, built from the repository's history."""
+    """The wheel of the last release, built from the repository's history."""
 
     def __init__(self, network: Network) -> None:
         super().__init__(network)
-        release, source = "4327f9fa", network.directory / "released"
+        release, source = (ROOT / "sim/chaos/testdata/releases/LATEST").read_text().strip(), network.directory / "released"
         if subprocess.run(["git", "cat-file", "-e", release + "^{commit}"], cwd=ROOT, capture_output=True).returncode:
             raise unittest.SkipTest(f"this clone does not have the release {release}")
         subprocess.run(["git", "archive", "-o", f"{source}.tar", release, "sdk"], cwd=ROOT, check=True)
@@ -199,7 +199,7 @@ class Celery(Program):
         self.exchange(calls)
 
     def value(self, id: str) -> Any:
-        Result(id).get(timeout())
+        Result(id).get(TIMEOUT)
         (tag,) = (tag for tag in ask("Tasks/GetCall", id=id)["tags"] if tag.startswith("celery_id="))
         return self.exchange(tag.partition("=")[2])["value"]
 

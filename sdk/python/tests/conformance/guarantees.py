@@ -17,7 +17,7 @@ from typing import Any
 import functions
 import sharded
 from adapters import Adapter, Celery, DurableChild, Rejected
-from network import Network, ask, list_calls, timeout, until, update
+from network import TIMEOUT, Network, ask, list_calls, until, update
 from sending import Call
 from table import TARGETS, UNIQUE, Spelling
 
@@ -94,7 +94,7 @@ def order(case: Case) -> None:
     if case.target == "actor":
         for id in ids:
             case.adapter.value(id)
-        stored = Actor(case.socket("Account"), case.key).history.submit().get(timeout())
+        stored = Actor(case.socket("Account"), case.key).history.submit().get(TIMEOUT)
     else:
         since = min(int(_info(Result(id))["received"]) for id in (ids if sharded.APPLIES else ids[:1]))
         stored = [ids.index(call["id"]) for call in list_calls(socket=calls[0]["socket"], since=since) if call["id"] in ids]
@@ -116,7 +116,7 @@ def limits(case: Case) -> Iterator[None]:
         case.adapter.value(accepted.id)
         return
     # A client retries until its timeout. If that is too short for even one request, the error is not Full.
-    for seconds in (0.05, 0.5, 5, timeout()):
+    for seconds in (0.05, 0.5, 5, TIMEOUT):
         try:
             case.send(case.call(options={"enqueue_timeout": seconds}))
         except (FlowError, Rejected) as error:
@@ -181,7 +181,7 @@ def access(case: Case) -> None:
     if case.target == "durable":
         until("the event", lambda: result.awaits == ["question"])
         result.answer("question", 42)
-        equal("the answer", result.get(timeout()), 42)
+        equal("the answer", result.get(TIMEOUT), 42)
         stalled = case.send(case.call(do="stall"))
         until("a reason for the stall", lambda: stalled.stalled)
     else:
@@ -200,7 +200,7 @@ def code(case: Case) -> Iterator[None]:
     old, call = case.network.version, case.call()
     if case.adapter.pins:
         origin = case.track(case.adapter.hold(call))
-        origin.wait_for("go", timeout())
+        origin.wait_for("go", TIMEOUT)
     yield
     if not case.adapter.pins:
         id = case.send(call).id
@@ -230,12 +230,12 @@ def cancellation(case: Case) -> None:
         parent = case.track(Socket("senders.functions.compensating").submit(case.adapter.how, case.call(do="hold", lock=str(lock), linger=True)))
         until("the child to start", lambda: lock.exists() and lock.read_text() or parent.done() and parent.get())
         parent.cancel()
-        assert parent.get(timeout()) is False, "the parent continued while its child was still running"
+        assert parent.get(TIMEOUT) is False, "the parent continued while its child was still running"
     lock = case.network.directory / case.key
     result = case.send(case.call(do="hold", lock=str(lock)))
     until("the call to start", lambda: lock.exists() and lock.read_text())
     Result(_info(result)["flowparent"] if case.adapter.is_step else result.id).cancel(force=True)
-    result.exception(timeout())
+    result.exception(TIMEOUT)
     equal("the call's state", result.state, "cancelled")
     until("the attempt to stop", lambda: not is_running(lock))
 
@@ -245,17 +245,17 @@ def deadlock(case: Case) -> None:
     how = case.adapter.how
     if case.target == "keyed":
         holder = Socket(case.socket("keyed")).submit({"key": case.key, "do": "wait", "how": how, "call": case.call()})
-        return equal("the outcome of the wait", case.track(holder).get(timeout()), "deadlock")
+        return equal("the outcome of the wait", case.track(holder).get(TIMEOUT), "deadlock")
     first, second = (Actor(case.socket("Account"), key) for key in (case.key, case.key + "-second"))
     for turn in ("same", "later") if isinstance(case.adapter, DurableChild) else ("same",):
-        equal(f"the outcome of a wait in the {turn} turn", case.track(first.wait.submit(how, case.call(), turn)).get(timeout()), "deadlock")
+        equal(f"the outcome of a wait in the {turn} turn", case.track(first.wait.submit(how, case.call(), turn)).get(TIMEOUT), "deadlock")
     if how == "children" and not sharded.exempts(f"deadlock of two actors | {case.spelling.name}", sharded.Reason.DEADLOCK_OF_ACTORS):
         waits = [case.track(one.wait.submit(how, {**case.call(), "actor": other._id}, "after an event")) for one, other in ((first, second), (second, first))]
         for wait in waits:
-            wait.wait_for("go", timeout())
+            wait.wait_for("go", TIMEOUT)
         for wait in waits:
             wait.answer("go")
-        equal("the deadlocks of two actors that wait for each other", [wait.get(timeout()) for wait in waits].count("deadlock"), 1)
+        equal("the deadlocks of two actors that wait for each other", [wait.get(TIMEOUT) for wait in waits].count("deadlock"), 1)
 
 
 def failure(case: Case) -> None:
@@ -267,7 +267,7 @@ def failure(case: Case) -> None:
     tags = [f"{name}={value}" for name, value in options.get("tags", {}).items()]
 
     def check(what: str, result: Result[Any]) -> dict[str, Any]:
-        equal(f"the error of {what}", error_name(result.exception(timeout())), "ValueError")
+        equal(f"the error of {what}", error_name(result.exception(TIMEOUT)), "ValueError")
         info = _info(result)
         equal(f"the attempts of {what}", info.get("tries", 0), tries)
         equal(f"the tags of {what}", [tag for tag in info.get("tags", ()) if tag.startswith("call=")], tags)
@@ -275,8 +275,8 @@ def failure(case: Case) -> None:
 
     before = check("the call", failed)
     if case.adapter.is_step:
-        (origin := Result(before["tracking"])).exception(timeout())
-        (rerun := origin.rerun()).exception(timeout())
+        (origin := Result(before["tracking"])).exception(TIMEOUT)
+        (rerun := origin.rerun()).exception(TIMEOUT)
         (again,) = (Result(step["id"]) for step in list_calls(socket=call["socket"], tracking=_info(rerun)["tracking"]) if step["id"] != failed.id)
     else:
         # A child becomes a dead letter only after its parent's partition has seen that nothing awaits it.

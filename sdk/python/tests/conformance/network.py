@@ -7,7 +7,6 @@ import os
 import re
 import shutil
 import subprocess
-import threading
 import time
 import urllib.request
 from collections.abc import Iterator
@@ -32,16 +31,10 @@ THREADS = 4  # cells that run concurrently
 _PROCESSORS = {"near": (1, THREADS + 1), "far": (2, THREADS + 1), "senders": (1, 2), "idle": (2, 1)}  # partition and concurrency
 _CPUS = 10  # A node keeps two idle workers for each CPU. With fewer, it would restart workers all the time.
 
-patience = threading.local()  # its attribute `seconds` replaces TIMEOUT
-
-
-def timeout() -> float:
-    return getattr(patience, "seconds", TIMEOUT)
-
 
 def until(what: str, find: Callable[[], T | None]) -> T:
     """Polls until a function returns a true value, and returns that value."""
-    deadline, pause = time.monotonic() + timeout(), 0.005
+    deadline, pause = time.monotonic() + TIMEOUT, 0.005
     while not (found := find()):
         assert time.monotonic() < deadline, f"timed out waiting for {what}"
         time.sleep(pause)

@@ -12,8 +12,6 @@ _MARKER = "<!-- `make generate` writes the rest of this page. -->"
 
 
 def _note(outcome: Expected) -> str:
-    if outcome.gap:
-        return f"**Known gap.** {outcome.gap}"
     return outcome.reason or f"The sender cannot set the option that this guarantee needs. Setting it raises `{outcome.error}`."
 
 
@@ -21,9 +19,7 @@ def _cell(guarantee: str, spelling: Spelling, notes: list[str]) -> str:
     """Summarizes a guarantee for all targets, and adds its note to a list."""
     outcomes = [expected(guarantee, spelling, target) for target in TARGETS]
     checked = [outcome for outcome in outcomes if not outcome.reason]
-    if gaps := [outcome for outcome in checked if outcome.gap]:
-        word, outcome = "**no**" if gaps == checked else "**partly**", gaps[0]
-    elif not checked:
+    if not checked:
         word, outcome = "n/a", outcomes[0]
     elif checked[0].error:
         word, outcome = "error", checked[0]

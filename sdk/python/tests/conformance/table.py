@@ -73,7 +73,6 @@ class Expected(NamedTuple):
 
     error: str = ""  # the name of the error that the check raises
     reason: str = ""  # why the guarantee does not apply
-    gap: str = ""  # how the product falls short, so that the check fails
 
 
 class Rule(NamedTuple):
@@ -88,10 +87,6 @@ def _skip(spellings: Collection[str], reason: str, targets: Collection[str] = TA
     return Rule(spellings, Expected(reason=reason), targets)
 
 
-def _gap(spellings: Collection[str], gap: str, targets: Collection[str] = TARGETS) -> Rule:
-    return Rule(spellings, Expected(gap=gap), targets)
-
-
 def _except(*targets: str) -> set[str]:
     return TARGETS.keys() - set(targets)
 
@@ -104,8 +99,6 @@ _ALL = {*_PYTHON, *_REMOTE, *_INSIDE, "plug", "schedule"}
 _NEEDS_A_NODE = _skip({"local"}, "This check needs a real node.")
 _LIKE_A_FUNCTION = _skip({"closure"}, "A closure sends calls like a plain function, so the rows for Python apply.")
 _DELAYED = {"delay", "at"}
-_WRAPPER = {"Previous Python package, with a policy"}
-_WRAPPED = "This package sends a call with a policy as a workflow of one step, and returns the workflow's ID. Upgrade the package."
 
 # These combinations do not exist, whatever the guarantee.
 _IMPOSSIBLE = [
@@ -118,7 +111,6 @@ RULES = {
     "once": [
         _LIKE_A_FUNCTION,
         Rule({"local"}),
-        _gap(_WRAPPER, _WRAPPED),
         Rule(_INSIDE, Expected(error="Refused")),
         _skip({"celery", "plug", "schedule"}, "The sender cannot set a key."),
         Rule(_PYTHON | _REMOTE),
@@ -127,8 +119,6 @@ RULES = {
         _LIKE_A_FUNCTION,
         Rule({"local"}, targets={"actor"}),
         _NEEDS_A_NODE,
-        _gap(_WRAPPER, _WRAPPED),
-        _gap({"released"}, "This package can reorder calls to different methods of an actor. Upgrade the package.", {"actor"}),
         _skip(_DELAYED, "A delayed call gives up its place."),
         _skip({"plug", "schedule"}, "No sender chooses an order."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
@@ -136,14 +126,13 @@ RULES = {
     "limits": [
         _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
-        _gap(_WRAPPER, _WRAPPED, {"keyed"}),
         _skip(_DELAYED, "The limits do not reject a delayed call."),
         _skip({"submit"}, "`submit()` waits until the mailbox has capacity."),
         _skip({"plug", "schedule"}, "A plug or schedule has no caller that could receive an error."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
-    "access": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
-    "code": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
+    "access": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, Rule(_ALL)],
+    "code": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, Rule(_ALL)],
     "cancellation": [
         _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
@@ -158,10 +147,9 @@ RULES = {
         _skip({*_ALL, "closure"}, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
         Rule({*_PYTHON, *_INSIDE, "closure"}),
     ],
-    "failure": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED, _except("durable", "steps")), Rule(_ALL)],
+    "failure": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, Rule(_ALL)],
     "tags": [
         _skip({"schedule"}, "A schedule's calls inherit no run tags."),
-        _skip({"released"}, "This package has no run tags."),
         Rule({*_ALL, "closure", "local"}),
     ],
     "batching": [

@@ -28,9 +28,6 @@ from table import SPELLINGS, TARGETS, Spelling  # noqa: E402
 
 from elasticcode import FlowError  # noqa: E402
 
-# A known gap may hang, so it gets little time. On a slow machine, that only hides a gap that has been closed.
-_GAP_TIMEOUT = 2.0
-_GAP_RUNS = 20  # a gap that is a race can pass by chance
 _STEPS = ("step", "element", "child step")  # the adapters that send the steps of a workflow
 
 
@@ -79,7 +76,6 @@ class Run:
                 result.cancel(force=True)
 
     def advance(self) -> None:
-        network.patience.seconds = _GAP_TIMEOUT if self.expected.gap else network.TIMEOUT
         self._note_shards()
         next(self._stages, None)
         self._note_shards()
@@ -122,11 +118,7 @@ class Matrix(unittest.TestCase):
         spread = sharded.spread_sockets(*self.network.processors.values())
         for run in runs:
             sharded.count(_title(guarantee, *run.cell), spread=run.socket in spread and run.cell[0].adapter != "local", raised=run.was_raised())
-        closed = [run for run in runs if run.expected.gap and not run.failure]
-        for _ in range(_GAP_RUNS - 1):
-            closed = closed and [run for run in self.run_cells(guarantee, [run.cell for run in closed]) if not run.failure]
-        report = [f"{run}: {run.failure}" for run in runs if run.failure and not run.expected.gap]
-        report += [f"{run}: this known gap passes, so remove it from table.py and run make generate" for run in closed]
+        report = [f"{run}: {run.failure}" for run in runs if run.failure]
         if report:
             self.fail("\n".join([f"{len(report)} of {len(runs)} cells differ from table.py", *report]))
 

@@ -11,7 +11,7 @@ import sys
 from datetime import datetime, timezone
 from typing import Any
 
-from elasticcode import Actor, FlowError, Result, Socket, Tree, parallel
+from elasticcode import Actor, FlowError, Result, Socket, Tree, parallel, run_tags
 
 Call = dict[str, Any]
 
@@ -62,6 +62,8 @@ def elements(calls: list[Call]) -> Tree[Any]:
 if __name__ == "__main__":
     for line in sys.stdin:
         try:
-            print(json.dumps({"ids": [result.id for result in submit_or_enqueue(json.loads(line))]}), flush=True)
+            calls = json.loads(line)
+            with run_tags(**calls[0].get("run_tags", {})):
+                print(json.dumps({"ids": [result.id for result in submit_or_enqueue(calls)]}), flush=True)
         except FlowError as error:
             print(json.dumps({"error": type(error).__name__, "message": str(error)}), flush=True)
