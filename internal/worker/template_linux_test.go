@@ -268,6 +268,20 @@ with open(os.path.join(os.path.dirname(__file__), "child%d" % os.getpid()), "w")
 	}
 }
 
+func TestAnImportThatCreatesARandomGeneratorIsNotForked(t *testing.T) {
+	t.Parallel()
+	for code, want := range map[string]string{
+		"RNG = random.Random()": "the import leaves a random number generator; create it in an on_start hook instead",
+		"RNG = random.SystemRandom(); random.random(); random.Random().random(); tempfile.TemporaryDirectory().cleanup()": "",
+	} {
+		l, env := launcher(t, Limits{}), forkable(t, "import random, tempfile\n"+code+"\n")
+		expect[Ready](startIn(t, l, env))
+		if got := l.Unforked(env); got != want {
+			t.Errorf("after %s, the reason is %q, want %q", code, got, want)
+		}
+	}
+}
+
 func TestForksShareLogFilesAndTemporaryDirectories(t *testing.T) {
 	t.Parallel()
 	l, env := launcher(t, Limits{}), forkable(t, `

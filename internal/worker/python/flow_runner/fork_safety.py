@@ -23,7 +23,7 @@ THREAD_CHECKS, THREAD_PAUSE = 20, 0.005  # the kernel lists a joined thread unti
 
 def find_hazard(own: set[int]) -> str:
     """Returns why a fork of this process would be unsafe, or "". own are the runner's descriptors."""
-    found = list(dict.fromkeys([*threads(), *children(), *descriptors(own), *shared_memory()]))
+    found = list(dict.fromkeys([*threads(), *children(), *descriptors(own), *shared_memory(), *random_generators()]))
     if not found:
         return ""
     if len(found) > MAX_NAMED:
@@ -134,6 +134,17 @@ def shared_memory() -> Iterator[str]:
     with open("/proc/self/maps", errors="replace") as maps:
         if any(line.split()[1] == "rw-s" and "memfd:flow-live" not in line for line in maps):
             yield "shared memory (such as a lock of multiprocessing)"
+
+
+def random_generators() -> Iterator[str]:
+    """Forks would all draw the same numbers. The global generators get new seeds, and tempfile replaces its own."""
+    random, numpy = sys.modules.get("random"), sys.modules.get("numpy.random")
+    kinds = tuple(kind for kind in (getattr(random, "Random", None), getattr(numpy, "BitGenerator", None)) if isinstance(kind, type))
+    names = getattr(sys.modules.get("tempfile"), "_name_sequence", None)
+    reseeded = {id(getattr(random, "_inst", None)), id(getattr(names, "_rng", None)), id(numpy and numpy.mtrand._rand._bit_generator)}
+    stateless = getattr(random, "SystemRandom", ())
+    if any(issubclass(type(value), kinds) and id(value) not in reseeded and not isinstance(value, stateless) for value in gc.get_objects()):
+        yield "a random number generator"
 
 
 def flush_files(own: set[int]) -> None:
