@@ -11,7 +11,7 @@ from weakref import WeakValueDictionary
 
 from pydantic_ai import DeferredToolResults, ToolDenied, UserError, durable_exec
 from pydantic_ai._utils import disable_threads
-from pydantic_ai.capabilities import AbstractCapability, CapabilityOrdering, Instrumentation
+from pydantic_ai.capabilities import AbstractCapability, CapabilityOrdering, Instrumentation, ModelFallback, RetryOnModelErrors
 from pydantic_ai.models import Model
 
 from ._agents import _approvals
@@ -45,9 +45,10 @@ class Durability(durable_exec.BaseDurabilityCapability[Any]):
     )
     _records_wrapper_toolset_leaves = True
 
-    def __init__(self, *, model: Mapping[str, Any] | None = None, tool: Mapping[str, Any] | None = None, stream: bool = True, **options: Any) -> None:
+    def __init__(self, *, model: Mapping[str, Any] | None = None, tool: Mapping[str, Any] | None = None, stream: bool | None = None, **options: Any) -> None:
         """`model` and `tool` are the policies of the steps, as in `model={"retries": 3}`. A tool can override its
-        policy with `metadata={"flow": {…}}`. With `stream=False`, model responses are not streamed.
+        policy with `metadata={"flow": {…}}`. Model responses are streamed, unless a hook could replace them.
+        `stream=True` streams them even then, and `stream=False` never does.
 
         If `model` has a `shared_limit`, a response with `Retry-After` snoozes the request and pauses that limit.
         If the step's limit counts costs, a model request costs the tokens that its provider's rate limit counts.
@@ -163,7 +164,7 @@ class _TurnScope(AbstractCapability[Any]):
     async def wrap_run(self, ctx: Any, *, handler: Any) -> Any:
         if not in_turn():
             return await handler()
-        running, run = execution("Durability"), Run(ctx.agent)
+        running, run = execution("Durability"), Run(ctx.agent, may_replace_responses=_may_replace_responses(ctx.root_capability))
         token = current_run.set(run)
         try:
             # Synchronous instructions, validators and hooks run in the turn, which cannot use threads.
@@ -188,6 +189,14 @@ class _TurnScope(AbstractCapability[Any]):
     async def wrap_tool_execute(self, ctx: Any, *, call: Any, args: Any, handler: Any, **_: Any) -> Any:
         transcript = _transcript(outermost=True)
         return await (transcript.tool(call, handler(args)) if transcript else handler(args))
+
+
+def _may_replace_responses(root: Any) -> bool:
+    """Reports whether a hook of the program sees a model's response before the run does."""
+    capabilities: list[Any] = []
+    root.apply(capabilities.append)
+    keep_responses = (Durability, _TurnScope, Instrumentation, ModelFallback, RetryOnModelErrors)
+    return any((each._has_after_model_request or each._has_wrap_model_request) and not isinstance(each, keep_responses) for each in capabilities)
 
 
 def _transcript(*, outermost: bool) -> Transcript | None:

@@ -37,10 +37,11 @@ vars(_utils)["run_sync"] = lambda function, *args, **options: _run_sync(_threads
 class Run:
     """One run of an agent in a durable function."""
 
-    def __init__(self, agent: Any = None) -> None:
+    def __init__(self, agent: Any = None, *, may_replace_responses: bool = False) -> None:
         outer = current_run.get(None)  # if a hook runs another agent, the framework's variables are set already
         self.steps: Steps = Steps([_utils._thread_executor]) if outer is None else outer.steps
         self.transcript = Transcript(checks_output=self.steps.version >= 3 and bool(getattr(agent, "_output_validators", None)))
+        self.may_replace_responses = may_replace_responses  # so deltas could reveal what a hook removes
         self.model: Any = None  # of the next request
 
 
@@ -48,7 +49,7 @@ current_run: ContextVar[Run] = ContextVar("current_run")
 
 
 class Backend(durable_exec.JournalCallableOperationBackend[Any]):
-    def __init__(self, agent: str, default_model_id: str | None, config: Any, stream: bool) -> None:
+    def __init__(self, agent: str, default_model_id: str | None, config: Any, stream: bool | None) -> None:
         super().__init__(agent_name=agent, default_model_id=default_model_id, config=config)
         self._agent, self._stream = agent, stream
 
@@ -68,7 +69,8 @@ class Backend(durable_exec.JournalCallableOperationBackend[Any]):
 
         async def attempt() -> object:
             tracing.attach(span)  # the step has a context of its own, so there is nothing to restore
-            emits_deltas.set(is_request and self._stream and not run.transcript.checks_output)
+            streams = not run.may_replace_responses if self._stream is None else self._stream
+            emits_deltas.set(is_request and streams and not run.transcript.checks_output)
             repeats_streams.set(run.steps.version >= 3)
             return await body()
 

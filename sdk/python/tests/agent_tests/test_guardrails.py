@@ -9,8 +9,10 @@ import pydantic_programs
 import pytest
 from local import started
 from model_server import ModelServer
-from pydantic_ai import ModelRetry, TextPart, capabilities
+from pydantic_ai import Agent, ModelRetry, TextPart, capabilities
 from scripts import DONE, Invoice, Reply, World, calls
+
+from elasticcode.pydantic_ai import Durability
 
 
 @pytest.fixture
@@ -85,5 +87,22 @@ def test_pydantic_hooks(server: ModelServer, world: World, raises: bool) -> None
             return response
 
     server.play([calls("pin"), Reply("PRIVATE")])
-    *earlier, delta, message, _ = items(lambda: pydantic_programs.ask(world, Redaction(), tools=[pin]))
-    assert "PRIVATE" not in json.dumps([earlier, message]) and (message["type"], message["step"]) == ("ai.message", delta["step"])
+    *earlier, message, _ = items(lambda: pydantic_programs.ask(world, Redaction(), tools=[pin]))
+    assert "PRIVATE" not in json.dumps([earlier, message]) and message["type"] == "ai.message"
+    assert "ai.delta" not in [item["type"] for item in earlier]
+
+
+@pytest.mark.parametrize(("hook", "stream", "has_deltas"), [("after", None, False), ("after", True, True), ("before", None, True), ("before", False, False)])
+def test_pydantic_streams_unless_a_hook_sees_the_response(server: ModelServer, world: World, hook: str, stream: bool | None, has_deltas: bool) -> None:
+    hooks = capabilities.Hooks[Any]()
+    if hook == "after":
+        hooks.on.after_model_request(lambda _, *, response, **__: response)
+    else:
+        hooks.on.before_model_request(lambda _, request: request)
+
+    async def ask() -> Any:
+        return (await Agent(pydantic_programs.model(world), capabilities=[hooks, Durability(stream=stream)]).run("go")).output
+
+    server.play([Reply("text")])
+    *emitted, error = items(ask)
+    assert error is None and ("ai.delta" in [item["type"] for item in emitted]) == has_deltas
