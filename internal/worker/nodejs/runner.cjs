@@ -108,6 +108,10 @@ class Runner {
     worker.sender = () => senderOf(this);
     worker.warnOfLostTags = () => reportUncertainTags(this);
     worker.scope = () => origin.getStore()?.scope;
+    worker.sendsUndefinedAsNull = () => {
+      const { scope, execution } = origin.getStore() ?? {};
+      return scope !== undefined && (!this.hello.strict || execution?.runner === '');
+    };
     worker.outgoing = () => this.blobs.outgoing(this.running(), Boolean(worker.scope()?.durable));
     worker.beforeRequest = () => {
       if (origin.getStore()?.call?.isFenced) throw new elasticcode.Refused('cannot send the request: the call was interrupted or has failed; use thisCall().signal to stop its code');

@@ -43,6 +43,7 @@ def _runner() -> Any:
 # A worker loads its own copy of the package in addition to the installed one. Both copies share these objects.
 scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope", default=None)
 step_parent: ContextVar[str] = getattr(_runner(), "step_parent", None) or ContextVar("step_parent", default="")  # its seed
+method_of_job: ContextVar[Any] = getattr(_runner(), "method_of_job", None) or ContextVar("method_of_job", default=None)  # see _durable._pool_jobs
 bound_tags: ContextVar[Any] = getattr(_runner(), "bound_tags", None) or ContextVar("bound_tags", default=None)  # overrides call_tags()
 marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
 registered_types: dict[type, Any] = getattr(_runner(), "registered", {})

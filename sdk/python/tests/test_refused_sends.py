@@ -94,12 +94,20 @@ class RefusedSends(Deployment):
     def check_python(self) -> None:
         self.check_nothing_is_dropped(SENDERS)
         self.assertEqual(Socket("app.catches_then_waits").run(), "finished")
+        with self.assertRaisesRegex(RemoteError, "wrap the job with bind_call"):
+            Socket("app.Account.pay_in_a_pool").run(self.id(), False)
+        Socket("app.Account.pay_in_a_pool").run(self.id(), True)
+        self.assertEqual(Socket("app.Account.balance").run(self.id()), 90)
 
     def check_nodejs(self) -> None:
         self.check_nothing_is_dropped(SENDERS)
         self.assertEqual(Socket("app.catches_then_waits").run(), "finished")
         for name, arguments, reason in (("then_waits", (), "negative"), ("then_steps", (), "negative"), ("Account.note", ("ada",), "key"), ("listens", (), "app.missing")):
             with self.subTest(name), self.assertRaisesRegex(RemoteError, reason):
+                Socket(f"app.{name}").enqueue(*arguments).get(TIMEOUT)
+        self.assertEqual(Socket("app.omits_the_last").run(), 120)
+        for name, *arguments in (["omits_the_middle"], ["omits_with_a_policy"], ["omits_in_a_step"], ["Account.omit", "ada"]):
+            with self.subTest(name), self.assertRaisesRegex(RemoteError, "argument 2 is undefined"):
                 Socket(f"app.{name}").enqueue(*arguments).get(TIMEOUT)
 
     def test_python(self) -> None:

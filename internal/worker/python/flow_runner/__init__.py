@@ -15,6 +15,7 @@ appender: Callable[[], Any]  # returns the running call's appends.Appender, for 
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
 call_tags: Callable[[], Any]  # returns the running attempt's CallTags, or None
 bound_tags: ContextVar[Any] = ContextVar("bound_tags", default=None)  # see elasticcode._worker
+method_of_job: ContextVar[Any] = ContextVar("method_of_job", default=None)  # see elasticcode._durable._pool_jobs
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
 step: ContextVar[str] = ContextVar("step", default="")  # the running step's name, for elasticcode.this_call()
 step_parent: ContextVar[str] = ContextVar("step_parent", default="")  # see elasticcode._worker

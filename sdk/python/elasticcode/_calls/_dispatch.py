@@ -17,7 +17,7 @@ from .._background import _mux
 from .._background._group import Group
 from .._background._loop import as_flow_error
 from .._background._outbox import WAITS_FOR_ROOM, Lane, fields_of, size_of, trace_of
-from .._durable import _scope
+from .._durable import _pool_jobs, _scope
 from .._transport import _client, _expected, _keywords
 from .._transport._client import Here, Network, Request
 from .._transport._encoding import UPLOADS
@@ -248,8 +248,10 @@ def _size(request: Mapping[str, Any]) -> int:
     return sum(map(size_of, (*request["positional"], *request["named"].values()))) if "positional" in request else 0
 
 
-def _add_context(request: dict[str, Any]) -> tuple[str, str]:
+def _add_context(request: dict[str, Any], *, is_read: bool = False) -> tuple[str, str]:
     """Adds the current run, run tags and trace to a request. Returns the calling function's call id, and the owner for flush()."""
+    if not is_read:
+        _pool_jobs.check_send()
     parent = owner = ""
     if run := os.environ.get("FLOW_TRACKING"):
         owner = _mux.owner()

@@ -47,7 +47,7 @@ def read(request: dict[str, Any], data: str | None) -> Result[Any]:
     if UPLOADS in request:
         with _dispatch._uploaded(network, request, data) as final:
             return read(*final)
-    parent, _ = _dispatch._add_context(request)
+    parent, _ = _dispatch._add_context(request, is_read=True)
     if isinstance(network, Here):
         return _dispatch._result_of(network, network.ask(_client.READ, request if data is None else {**request, "data": data}))
     with _worker.lent_cpu(blocks=True):
@@ -70,7 +70,7 @@ async def aread(request: dict[str, Any], data: str | None) -> Result[Any]:
             return await aread(*await asyncio.to_thread(uploads.complete, network, request, data))
         finally:
             mux.call_back(uploads.delete)
-    parent, _ = _dispatch._add_context(request)
+    parent, _ = _dispatch._add_context(request, is_read=True)
     with _worker.lent_cpu():
         try:
             call = await mux.exchange(_request(network, _client.READ, request, data, parent))

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .. import _tagging
-from .._durable import _scope
+from .._durable import _pool_jobs, _scope
 from .._durable._transaction import MAX_VALUE, Request, Transaction, size_of
 from .._transport import _client, _encoding
 from .._values import _edition
@@ -20,7 +20,8 @@ _MAX_REASON = 4096
 
 def transaction(network: _client.Network | None = None) -> Transaction | None:
     """Returns the running method or durable function, if its answers to a network commit with it."""
-    running = _scope.current.get()
+    if (running := _scope.current.get()) is None:
+        _pool_jobs.check_send()
     return running if getattr(running, "commits_answers", False) and (network is None or network is _client.current()) else None
 
 

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Generator
 from types import SimpleNamespace
 from typing import Any, Callable, TypeVar
 
-from .._durable import _scope
+from .._durable import _pool_jobs, _scope
 from .._durable._call_tags import CallTags
 from .._durable._draft import Draft
 from .._durable._key_conversion import keeping_entries
@@ -159,6 +159,8 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     assert key is not None
     transaction, state, cached = Transaction(method.cls, key[1], subject_of(call.request)), scheduler.states.get(key), scheduler.activations.pop(key, None)
     transaction.commits_answers = not is_readonly(method)
+    if not is_readonly(method):
+        _pool_jobs.follow(transaction)
     maps = scheduler.maps[key]
 
     def start(attempt: Attempt, transaction: Transaction, cached: Activation | None = None) -> Any:

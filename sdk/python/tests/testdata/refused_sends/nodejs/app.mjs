@@ -61,7 +61,7 @@ export const fromStep = durable({ name: "app.from_step", parameters: ["given"], 
 
 export const Account = actor({
   name: "app.Account",
-  methods: { pay: { parameters: ["given"] }, peek: { kind: "readonly", parameters: ["given"] }, settle: { kind: "durable", parameters: ["given"] }, balance: { kind: "readonly" }, note: {} },
+  methods: { pay: { parameters: ["given"] }, peek: { kind: "readonly", parameters: ["given"] }, settle: { kind: "durable", parameters: ["given"] }, balance: { kind: "readonly" }, note: {}, omit: {} },
   class: class {
     cents = 100;
     notes = new StoredMap();
@@ -79,6 +79,9 @@ export const Account = actor({
     balance() {
       return this.cents;
     }
+    omit() {
+      total.enqueue(100, undefined, 2);
+    }
     note() {
       [{}].forEach(async (key) => this.notes.set(key, 1));
     }
@@ -91,3 +94,9 @@ export const thenWaits = durable({ name: "app.then_waits", run: async () => (ref
 export const thenSteps = durable({ name: "app.then_steps", run: async () => (refuse(), step("debit", () => 1)) });
 export const catchesThenWaits = durable({ name: "app.catches_then_waits", run: async () => (refuse().catch(() => {}), await sleep(0.001), "finished") });
 export const listens = task({ name: "app.listens", run: () => void (process.once("unhandledRejection", () => {}), missing.enqueue(1)) });
+
+export const total = task({ name: "app.total", parameters: ["net", "vat", "count"], run: (net, vat = 0.2, count = 1) => net * (1 + vat) * count });
+export const omitsTheLast = durable({ name: "app.omits_the_last", run: () => total.run(100, undefined) });
+export const omitsTheMiddle = durable({ name: "app.omits_the_middle", run: () => total.run(100, undefined, 2) });
+export const omitsWithAPolicy = durable({ name: "app.omits_with_a_policy", run: () => total.options({ retries: 1 }).run(100, undefined, 2) });
+export const omitsInAStep = task({ name: "app.omits_in_a_step", run: () => flow.run(total.step(100, undefined, 2)) });

@@ -1,7 +1,8 @@
 import asyncio
 import inspect
+from concurrent.futures import ThreadPoolExecutor, wait
 
-from elasticcode import Actor, Result, Socket, actor, durable, event, pipeline, readonly, sleep, step, task, this_call
+from elasticcode import Actor, Result, Socket, actor, bind_call, durable, event, pipeline, readonly, sleep, step, task, this_call
 
 missing = Socket("app.missing")
 
@@ -106,6 +107,11 @@ class Account:
     async def settle(self, given):
         self.cents -= 10
         return await attempt(given)
+
+    def pay_in_a_pool(self, is_bound):
+        self.cents -= 10
+        with ThreadPoolExecutor(1) as pool:
+            wait([pool.submit(bind_call(sink.enqueue) if is_bound else sink.enqueue, 10)])
 
     @readonly
     def balance(self):
