@@ -47,6 +47,8 @@ type fake struct {
 
 	paused bool // the network is paused
 
+	mayDoAll bool // otherwise joe has only READ
+
 	node2Yields bool // node2 has transferred its leadership and its votes
 
 	pinned string // the socket that an open workflow has a step of
@@ -389,7 +391,7 @@ func (f *fake) RevokeTokens(_ context.Context, r *connect.Request[messages.Revok
 }
 
 func (f *fake) Can(_ context.Context, r *connect.Request[messages.CanRequest]) (*connect.Response[messages.CanResponse], error) {
-	return connect.NewResponse(&messages.CanResponse{Allowed: r.Msg.Right == "READ", Why: "joe has READ"}), nil
+	return connect.NewResponse(&messages.CanResponse{Allowed: r.Msg.Right == "READ" || f.mayDoAll, Why: "joe has READ"}), nil
 }
 
 func (f *fake) ListSlots(context.Context, *connect.Request[messages.ListSlotsRequest]) (*connect.Response[messages.ListSlotsResponse], error) {

@@ -67,7 +67,7 @@ func formsOf(name string) []string {
 func typePyfi(t *testing.T, line string) ran {
 	f := socketIn()
 	f.calls = append(f.calls, fakeCall(doThis, 1))
-	f.compose, f.pages = &fakeCompose{plan: somePlan}, true
+	f.compose, f.pages, f.mayDoAll = &fakeCompose{plan: somePlan}, true, true
 	f.notices = []*messages.Notice{{Channel: "task", State: "received"}}
 	f.add(&messages.Object{Name: "ann", Kind: messages.Kind_KIND_USER, Spec: &messages.Object_User{User: &messages.User{}}})
 	f.add(&messages.Object{Name: "author", Kind: messages.Kind_KIND_ROLE, Spec: &messages.Object_Role{Role: &messages.Role{}}})
