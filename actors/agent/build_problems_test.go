@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -36,6 +37,24 @@ func TestFailedTrialIsRetriedOnceItsCommitServes(t *testing.T) {
 		builds.set(func() { builds.fail = nil })
 		w.place("c2", map[messages.NodeID]int32{lead1: 1})
 		w.until("the commit runs", time.Minute, reports(w, "running", 1))
+	})
+}
+
+func TestAnUpdateWaitsForTheContainerEngine(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		builds := w.builds[lead1]
+		says := func(status, nextStatus, nextMessage string) func() bool {
+			return func() bool {
+				all := lastReport(w).Deployments
+				return len(all) == 1 && all[0].Status == status && all[0].NextStatus == nextStatus && all[0].NextMessage == nextMessage
+			}
+		}
+		builds.set(func() { builds.fail = contract.ErrEngineDown })
+		w.agents[lead1].Assign(Assignments{Assignments: []Assignment{{Processor: w.processor("c1"), Next: w.processor("c2"), Deployment: w.deployment(lead1, 1)}}})
+		w.until("the outage is reported", time.Second, says("failed", "building", contract.ErrEngineDown.Error()))
+		time.Sleep(6 * time.Minute) // in virtual time
+		builds.set(func() { builds.fail = nil })
+		w.until("both commits work soon after the outage", 10*time.Second, says("running", "ready", ""))
 	})
 }
 

@@ -253,6 +253,8 @@ func (a *agent) describeNext(r *messages.DeploymentReport, next *messages.Object
 	r.NextCommit = next.GetProcessor().ResolvedCommit
 	switch e := a.builds.Get(workerpool.KeyOf(next)); {
 	case e == nil:
+	case e.EngineDown:
+		r.NextStatus, r.NextMessage = "building", e.Message
 	case e.Failed > 0:
 		r.NextStatus, r.NextMessage = "failed", e.Message
 	case e.Ready:

@@ -3,6 +3,7 @@ package code
 import (
 	"context"
 
+	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/internal/code/nodejs"
 	"github.com/elasticcode/flow/internal/code/python"
@@ -11,11 +12,11 @@ import (
 
 // checkAppOverrides checks that each override of an app is one function. Only a worker can tell
 // whether the app has that function.
-func (s *Source) checkAppOverrides(ctx context.Context, p *messages.Processor, m module.Module) error {
+func (s *Source) checkAppOverrides(ctx context.Context, p *messages.Processor, image build.Image, m module.Module) error {
 	if len(p.GetOverrides()) == 0 {
 		return nil
 	}
-	code, err := s.languageOf(ctx, reader(p), m)
+	code, err := s.parserIn(ctx, p, image, m)
 	if err != nil {
 		return err
 	}

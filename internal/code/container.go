@@ -5,17 +5,9 @@ import (
 	"context"
 
 	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/messages"
 )
-
-// pinnedImage returns the digest reference of the image that a processor's functions run in.
-func (s *Source) pinnedImage(ctx context.Context, p *messages.Processor, language string) (string, error) {
-	engine, err := build.FindEngine(ctx)
-	if err != nil {
-		return "", err
-	}
-	return engine.Pin(ctx, imageOf(p, language))
-}
 
 // imageOf returns the image name that a processor requests.
 func imageOf(p *messages.Processor, language string) string {
@@ -25,37 +17,42 @@ func imageOf(p *messages.Processor, language string) string {
 			name, version = l.Image, cmp.Or(version, l.Tag)
 		}
 	}
-	if version != "" {
+	if version != "" && !build.HasTag(name) {
 		name += ":" + version
 	}
 	return name
 }
 
-// reader returns the processor to use for parsing its code. Its own interpreter may exist only in
-// the image.
-func reader(p *messages.Processor) *messages.Processor {
-	if !p.GetUseContainer() {
-		return p
+// parserOf returns the language that parses the code of a processor with a resolved commit.
+func (s *Source) parserOf(ctx context.Context, p *messages.Processor, m module.Module) (language, error) {
+	return s.parserIn(ctx, p, build.Image{Reference: messages.PinnedImage(p.GetResolvedCommit())}, m)
+}
+
+// parserIn returns the language that parses code which runs in an image, or on the host if that has no reference.
+func (s *Source) parserIn(ctx context.Context, p *messages.Processor, image build.Image, m module.Module) (language, error) {
+	switch {
+	case image.Reference == "":
+		return s.languageOf(ctx, p, m)
+	case m.Language == messages.Python: // the interpreter's version determines the syntax
+		return s.pythonInstaller().ParserIn(p, image), nil
 	}
-	return &messages.Processor{}
+	return s.languageOf(ctx, &messages.Processor{}, m) // the processor's interpreter may exist only in the image
 }
 
 // contain prepares a checkout to run in an image. The image's interpreter installs the
 // requirements.
-func (s *Source) contain(ctx context.Context, p *messages.Processor, c build.Checkout, image string, progress func(string), e *messages.Environment) error {
-	engine, err := build.FindEngine(ctx)
+func (s *Source) contain(ctx context.Context, p *messages.Processor, c build.Checkout, reference string, progress func(string), e *messages.Environment) error {
+	progress("looking for image " + reference)
+	image, err := s.host.FindImage(ctx, reference)
 	if err != nil {
 		return err
 	}
-	progress("looking for image " + image)
-	if _, err := engine.Pin(ctx, image); err != nil {
-		return err
-	}
-	e.Container = &messages.Container{Engine: engine.Path, Image: image, User: engine.User}
+	image.Reference = reference
+	e.Container = image.Container()
 	if c.Module.Language == messages.Python {
-		return s.pythonInstaller().PrepareInContainer(ctx, p, c, progress, e)
+		return s.pythonInstaller().PrepareInContainer(ctx, *image.Engine, p, c, progress, e)
 	}
-	code, err := s.languageOf(ctx, reader(&messages.Processor{UseContainer: true}), c.Module)
+	code, err := s.parserIn(ctx, p, image, c.Module)
 	if err != nil {
 		return err
 	}

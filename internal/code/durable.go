@@ -31,7 +31,7 @@ func (s *Source) needsFixedHashes(ctx context.Context, p *messages.Processor, c 
 	if !overridden && !bytes.Contains(text, []byte(decorator)) {
 		return false // most modules need no parsing
 	}
-	code, err := s.languageOf(ctx, reader(p), c.Module)
+	code, err := s.parserOf(ctx, p, c.Module)
 	if err != nil {
 		return true
 	}

@@ -24,7 +24,7 @@ func (s *Source) functionsWithBlobs(ctx context.Context, p *messages.Processor, 
 	if err != nil || !overridden && !bytes.Contains(text, []byte(annotation)) {
 		return nil // most modules need no parsing
 	}
-	code, err := s.languageOf(ctx, reader(p), c.Module)
+	code, err := s.parserOf(ctx, p, c.Module)
 	if err != nil {
 		return nil
 	}

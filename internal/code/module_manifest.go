@@ -15,7 +15,7 @@ import (
 
 // moduleManifest returns the parser's list of a module's functions, as the JSON of a manifest.
 func (s *Source) moduleManifest(ctx context.Context, p *messages.Processor, c build.Checkout) (string, error) {
-	code, err := s.languageOf(ctx, reader(p), c.Module)
+	code, err := s.parserOf(ctx, p, c.Module)
 	if err != nil {
 		return "", err
 	}

@@ -36,6 +36,10 @@ type Config struct {
 	StartFailed func(context.Context) bool
 	// BuildSecrets decrypts a processor's build secrets, which are given as VARIABLE=NAME.
 	BuildSecrets func(ctx context.Context, secrets []string) (build.Secrets, error)
+	// Node is the node's name, and ProcessorOf returns the processor's ID for the context of a call of
+	// Prepare. Both label containers. ProcessorOf can be nil.
+	Node        string
+	ProcessorOf func(context.Context) string
 	// PipOnly selects pip for all Python packages, even if uv is available.
 	PipOnly bool
 
@@ -85,9 +89,11 @@ func New(config Config) (*Source, error) {
 	}
 	mirrors := gitrepo.New(cache, config.Allow, config.Deny)
 	mirrors.Listed, mirrors.Stored = config.Listed, config.Stored
+	host := build.NewHost(cache, config.Inherit, config.Separate)
+	host.Node, host.ProcessorOf = config.Node, config.ProcessorOf
 	return &Source{
 		mirrors:      mirrors,
-		host:         *build.NewHost(cache, config.Inherit, config.Separate),
+		host:         *host,
 		python:       &python.Toolchain{DefaultInterpreter: config.Python, PipOnly: config.PipOnly},
 		modules:      new(diskcache.Memo[moduleText]),
 		codeStore:    config.CodeStore,
@@ -125,20 +131,20 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err := checkBuild(p, found); err != nil {
 		return "", nil, err
 	}
-	image := ""
+	var image build.Image
 	if p.GetUseContainer() {
-		if image, err = s.pinnedImage(ctx, p, found.Language); err != nil {
+		if image, err = s.host.FindImage(ctx, imageOf(p, found.Language)); err != nil {
 			return "", nil, err
 		}
 	}
 	if p.GetApp() != "" { // its workers report the functions
-		return messages.PinnedCommitIn(image, commit, p.GetOverrides()), nil, s.checkAppOverrides(ctx, p, found)
+		return messages.PinnedCommitIn(image.Reference, commit, p.GetOverrides()), nil, s.checkAppOverrides(ctx, p, image, found)
 	}
-	parser := reader(p)
+	parser := p
 	if save := s.saveOf(p, commit); save != nil && save.IsLive() { // the node's interpreter may be too old for the syntax
 		parser = &messages.Processor{Python: save.Interpreter}
 	}
-	code, err := s.languageOf(ctx, parser, found)
+	code, err := s.parserIn(ctx, parser, image, found)
 	if err != nil {
 		return "", nil, err
 	}
@@ -149,7 +155,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	for _, f := range functions {
 		f.Edition, f.NodeConcurrency = found.Edition, found.Table.GetConcurrency()
 	}
-	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
+	return messages.PinnedCommitIn(image.Reference, commit, p.GetOverrides()), functions, nil
 }
 
 func (s *Source) cachedModule(m *gitrepo.Mirror, commit string, p *messages.Processor) (moduleText, error) {

@@ -44,6 +44,7 @@ var layers = []layer{
 	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
 	{name: "failtest", folders: "internal/fault/failtest", imports: "blob"}, // for the tests of all higher layers
 	{name: "contract", folders: "internal/worker/contract", imports: "messages blob"},
+	{name: "container", folders: "internal/worker/container", imports: "messages"},
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
 	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state conditions"},
 	{name: "shardquery", folders: "internal/shardquery", imports: "messages plant records state"},
@@ -58,7 +59,7 @@ var layers = []layer{
 	// These do I/O, and do not import each other. The node connects them through interfaces.
 	{name: "replication", folders: "raftstore cluster", imports: "messages kv plant goroutines records state blob discovery shardquery", inTests: "testenv"},
 	{name: "services", folders: "actors internal/api", imports: "messages kv plant goroutines records state blob contract formats annotation shardquery query export conditions script commitlevel", inTests: "testenv"},
-	{name: "code", folders: "internal/code internal/worker", imports: "messages redact plant goroutines embedded blob contract formats annotation gosdk commitlevel"},
+	{name: "code", folders: "internal/code internal/worker", imports: "messages redact plant goroutines embedded blob contract container formats annotation gosdk commitlevel"},
 	{name: "connectors", folders: "internal/connectors/sink internal/connectors/ingest", imports: "messages kv plant goroutines records state blob formats broker shardquery testports"},
 	{name: "builtin", folders: "internal/connectors/builtin", imports: "messages blob formats broker expr", inTests: "code connectors"},
 	{name: "client", folders: "client", imports: "messages redact goroutines discovery"},

@@ -57,8 +57,8 @@ func checkInputs(t *testing.T, l *Launcher, env messages.Environment, mounted bo
 	if info, err := os.Stat(s.InputsDir()); err != nil || info.Mode()&0o027 != 0 || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
 		t.Errorf("the directory has the wrong mode or owner: %+v, %v", info, err)
 	}
-	if record, err := os.ReadFile(filepath.Join(s.dir, watchdog.ContainerRecord)); s.contained && !strings.Contains(string(record), "target="+s.InputsDir()+",readonly") {
-		t.Errorf("the container has no read-only mount: %s, %v", record, err)
+	if record, err := watchdog.RecordOf(s.dir).Read(); s.contained && !strings.Contains(strings.Join(record.Run, " "), "target="+s.InputsDir()+",readonly") {
+		t.Errorf("the container has no read-only mount: %q, %v", record.Run, err)
 	}
 	s.Kill()
 	expect[Exited](s)

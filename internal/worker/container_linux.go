@@ -3,7 +3,7 @@
 package worker
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -11,6 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/elasticcode/flow/internal/worker/cgroups"
+	"github.com/elasticcode/flow/internal/worker/container"
 	"github.com/elasticcode/flow/internal/worker/isolation"
 	"github.com/elasticcode/flow/internal/worker/proctree"
 	"github.com/elasticcode/flow/internal/worker/protocol"
@@ -21,18 +25,47 @@ import (
 // contain returns the command that runs the interpreter in a container, and records the container
 // for removal.
 func (p *Process) contain(env messages.Environment, argv []string) ([]string, error) {
-	l, c := p.launcher, *env.Container
+	l := p.launcher
 	program, err := l.inside()
 	if err != nil {
 		return nil, err
 	}
+	code := l.codeDirs(env)
+	spec := container.Spec{
+		Container: *env.Container, Name: "flow-worker-" + p.mark.String(), Node: l.config.Node, Processor: env.Processor,
+		Program: program, Dir: p.dir, Writable: []string{p.dir}, ReadOnly: append(slices.Clone(code), p.InputsDir(), program),
+		Variables: p.containerVariables(env), SharedMemory: hostSharedMemory(),
+	}
 	if p.apart != nil {
-		c = *c.For(p.apart.User)
+		spec.Container = *spec.For(p.apart.User)
 	}
-	if groups := l.config.Groups; groups != nil {
-		c.Memory, c.Processes = groups.Limits().Memory, groups.Limits().Processes
+	limits := l.config.Groups.Limits()
+	if limits.Memory > 0 {
+		spec.Memory = limits.Memory + watchdog.InitMemory
 	}
-	variables := []string{"HOME=" + p.dir, proctree.MarkVariable + "=" + p.mark.String()}
+	if limits.Processes > 0 {
+		spec.Processes = limits.Processes + watchdog.InitThreads
+	}
+	c := watchdog.Contained{Engine: spec.Engine, Name: spec.Name, ImageUser: spec.User == container.ImageUser, Inputs: p.InputsDir(),
+		Run: spec.Command(slices.Concat(l.config.Watchdog[1:], []string{watchdog.InsideArg}, argv)...)}
+	if c.ImageUser {
+		for _, dir := range code {
+			if err := isolation.Readable(dir); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return append(slices.Clone(l.config.Watchdog), watchdog.ContainerArg), watchdog.RecordOf(p.dir).Write(c)
+}
+
+// containerVariables returns the variables that a container gets besides its image's.
+func (p *Process) containerVariables(env messages.Environment) []string {
+	l := p.launcher
+	settings := watchdog.InitSettings{UserName: isolation.UserName, Limits: l.config.Groups.Limits(), Closed: env.Closed}
+	if p.apart == nil && env.Container.User != container.ImageUser {
+		settings.UserName = cmp.Or(os.Getenv("USER"), isolation.UserName)
+	}
+	variables := append(settings.Variables(), proctree.MarkVariable+"="+p.mark.String())
 	if env.FixedHashes {
 		variables = append(variables, protocol.FixedHashes)
 	}
@@ -43,13 +76,18 @@ func (p *Process) contain(env messages.Environment, argv []string) ([]string, er
 		name, _, _ := strings.Cut(v, "=")
 		variables = append(variables, name)
 	}
-	shown := append([]string{l.runner, p.InputsDir(), env.Dir}, env.Paths...)
+	return variables
+}
+
+// codeDirs returns the existing directories with a container's code. None is inside another.
+func (l *Launcher) codeDirs(env messages.Environment) []string {
+	dirs := append([]string{l.runner, env.Dir}, env.Paths...)
 	if env.Packages != "" {
-		shown = append(shown, env.Packages)
+		dirs = append(dirs, env.Packages)
 	}
-	slices.Sort(shown)
+	slices.Sort(dirs)
 	last := ""
-	shown = slices.DeleteFunc(shown, func(path string) bool {
+	return slices.DeleteFunc(dirs, func(path string) bool {
 		_, err := os.Stat(path)
 		if err != nil || last != "" && (path == last || isolation.Within(path, last)) {
 			return true
@@ -57,17 +95,23 @@ func (p *Process) contain(env messages.Environment, argv []string) ([]string, er
 		last = path
 		return false
 	})
-	name := "flow-worker-" + p.mark.String()
-	run := c.Run(name, p.dir, []string{p.dir}, append(shown, program), variables, program)
-	note := watchdog.Contained{Engine: c.Engine, Name: name, Run: slices.Concat(run, l.config.Watchdog[1:], []string{watchdog.InsideArg}, argv)}
-	text, err := json.Marshal(note)
-	if err != nil {
-		return nil, err
+}
+
+// hostSharedMemory returns the size of the host's /dev/shm, or 0 if it has none.
+func hostSharedMemory() int64 {
+	var fs unix.Statfs_t
+	if unix.Statfs("/dev/shm", &fs) != nil {
+		return 0
 	}
-	if err := os.WriteFile(filepath.Join(p.dir, watchdog.ContainerRecord), text, 0o600); err != nil {
-		return nil, err
+	return int64(fs.Blocks) * fs.Bsize
+}
+
+// limitedGroup returns the cgroup that has a running worker's limits.
+func (p *Process) limitedGroup() (groups *cgroups.Groups, name string) {
+	if p.contained {
+		return cgroups.Of(watchdog.RecordOf(p.dir).Init(), p.launcher.config.Groups.Limits()), ""
 	}
-	return append(slices.Clone(l.config.Watchdog), watchdog.ContainerArg), nil
+	return p.groups, cgroups.Name(p.mark)
 }
 
 // inside returns the init program for containers. It is a copy of the node's binary, which may be
@@ -82,22 +126,13 @@ func (l *Launcher) inside() (string, error) {
 		return "", err
 	}
 	defer from.Close()
-	to, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o755)
+	to, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o700)
 	if err != nil {
 		return "", err
 	}
 	_, err = io.Copy(to, from)
-	if err = errors.Join(err, to.Close()); err != nil {
+	if err = errors.Join(err, to.Chmod(0o755), to.Close()); err != nil {
 		return "", err
 	}
 	return path, os.Rename(path+".new", path)
-}
-
-// removeAll removes a worker's container and inputs, and then its directory, which is the only
-// record of both.
-func removeAll(dir string) error {
-	if err := errors.Join(watchdog.RemoveContainer(dir), os.RemoveAll(protocol.InputsDir(dir))); err != nil {
-		return err
-	}
-	return os.RemoveAll(dir)
 }

@@ -5,7 +5,6 @@ package worker
 import (
 	"archive/tar"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,38 +15,54 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/worker/container"
 	"github.com/elasticcode/flow/internal/worker/isolation"
-	"github.com/elasticcode/flow/internal/worker/watchdog"
 	"github.com/elasticcode/flow/messages"
 )
 
-// standIn is a fake engine that runs the program on the host.
+// standIn is a fake engine that runs the program on the host, and logs its commands. It is down while the
+// file ENGINE.down exists. The shell script ENGINE.image can set the image's variables, and $as to a command
+// that switches to its user.
 const standIn = `#!/bin/sh
+if [ -e "$0.down" ]; then
+  printf "docker: Cannot connect to the Docker daemon.\nSee 'docker $1 --help'.\n" >&2
+  exit 125
+fi
+echo "$*" >> "$0.log"
 [ "$1" = run ] || exit 0
+unset HOME USER LOGNAME
 while [ $# -gt 0 ]; do
   case "$1" in
   --workdir) cd "$2"; shift ;;
   --entrypoint) program="$2"; shift ;;
   --env) export "$2"; shift ;;
-  --mount|--name|--network|--security-opt|--log-driver|--user|--cap-drop) shift ;;
-  the-image) shift; exec "$program" "$@" ;;
+  --memory) memory="$2"; shift ;;
+  --pids-limit) pids="$2"; shift ;;
+  --mount|--name|--label|--network|--security-opt|--log-driver|--user|--cap-drop|--memory-swap|--shm-size) shift ;;
+  the-image) shift; break ;;
   esac
   shift
 done
+[ ! -e "$0.image" ] || . "$0.image"
+exec $as "$program" "$@"
 `
+
+// newStandIn returns a container of the fake engine. image is the content of ENGINE.image.
+func newStandIn(t *testing.T, image string) *messages.Container {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "engine")
+	if err := errors.Join(os.WriteFile(path, []byte(standIn), 0o700), os.WriteFile(path+".image", []byte(image), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return &messages.Container{Engine: path, Image: "the-image", User: "0:0"}
+}
 
 // system lists the host directories that tests mount into an empty image.
 var system = []string{"/usr", "/bin", "/lib", "/lib64"}
 
 // inEngines runs a test with a fake engine, and with podman if it works.
 func inEngines(t *testing.T, test func(t *testing.T, c *messages.Container)) {
-	t.Run("stand-in", func(t *testing.T) {
-		path := filepath.Join(t.TempDir(), "engine")
-		if err := os.WriteFile(path, []byte(standIn), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		test(t, &messages.Container{Engine: path, Image: "the-image", User: "0:0"})
-	})
+	t.Run("stand-in", func(t *testing.T) { test(t, newStandIn(t, "")) })
 	t.Run("podman", func(t *testing.T) {
 		podman, err := exec.LookPath("podman")
 		if err != nil || testing.Short() {
@@ -73,7 +88,7 @@ func inEngines(t *testing.T, test func(t *testing.T, c *messages.Container)) {
 			}
 		})
 		c := &messages.Container{Engine: podman, Image: name, User: "0:0"}
-		if out, err := exec.Command(podman, c.Run("flow-test", "/tmp", nil, system, nil, "/bin/true")[1:]...).CombinedOutput(); err != nil {
+		if out, err := exec.Command(podman, container.Spec{Container: *c, Name: "flow-test", Program: "/bin/true", Dir: "/tmp", ReadOnly: system}.Command()[1:]...).CombinedOutput(); err != nil {
 			t.Skipf("podman runs no containers here: %v: %s", err, out)
 		}
 		test(t, c)
@@ -168,35 +183,8 @@ def slow():
 	})
 }
 
-// The error includes the engine's own message.
-func TestAContainerThatDoesNotStart(t *testing.T) {
-	engine := filepath.Join(t.TempDir(), "engine")
-	if err := os.WriteFile(engine, []byte("#!/bin/sh\n[ $1 = run ] || exit 0\necho Error: no such image >&2\nexit 125\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	env := module(t, "")
-	env.Container = &messages.Container{Engine: engine, Image: "x", User: "0:0"}
-	events := make(chan Event, 10)
-	_, err := privateLauncher(t, Limits{}).Start(context.Background(), env, func(all ...Event) {
-		for _, e := range all {
-			events <- e
-		}
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case e := <-events:
-		if e, ok := e.(Exited); !ok || !strings.Contains(e.Tail, "no such image") || !strings.Contains(e.Reason, "125") {
-			t.Errorf("it tells %+v", e)
-		}
-	case <-time.After(limit):
-		t.Fatal("nothing is told")
-	}
-}
-
-// An isolated worker connects to the node in its own directory, whose container record belongs to
-// the node.
+// An isolated worker connects to the node in its own directory. Its container's record is elsewhere, because
+// that names a program for the node to run.
 func TestIsolationInAContainer(t *testing.T) {
 	if err := isolation.CanBeApart(); err != nil {
 		t.Skip(err)
@@ -218,7 +206,7 @@ func TestIsolationInAContainer(t *testing.T) {
 	env := module(t, `
 import os
 def whose():
-    return [os.stat(path).st_uid for path in (".", "container.sock", "container.json")]
+    return [os.stat(path).st_uid for path in (".", "container.sock", os.getcwd() + ".container")]
 `)
 	env.Container, env.Apart = &messages.Container{Engine: engine, Image: "the-image", User: "0:0"}, true
 	s := startIn(t, l, env)
@@ -229,38 +217,6 @@ def whose():
 	}
 	if d := s.call("whose"); string(d.Result) != fmt.Sprintf("[%d,%[1]d,0]", user) {
 		t.Errorf("directory, socket and note belong to %s %v; its user is %d", d.Result, d.Failure, user)
-	}
-}
-
-// An isolated function owns its directory, and can replace the container record.
-func TestReplacedContainerRecordIsIgnored(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("it takes root to give a file to somebody else")
-	}
-	dir := t.TempDir()
-	marker, note := filepath.Join(dir, "carried out"), filepath.Join(dir, watchdog.ContainerRecord)
-	engine := filepath.Join(dir, "engine")
-	if err := os.WriteFile(engine, []byte("#!/bin/sh\ntouch '"+marker+"'\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	text := []byte(`{"Engine":"` + engine + `","Name":"x"}`)
-	for _, put := range []func() error{
-		func() error {
-			return errors.Join(os.WriteFile(note, text, 0o600), os.Chown(note, isolation.FirstUser, isolation.FirstUser))
-		},
-		func() error {
-			return errors.Join(os.Remove(note), os.WriteFile(note+".real", text, 0o600), os.Symlink(note+".real", note))
-		},
-	} {
-		if err := put(); err != nil {
-			t.Fatal(err)
-		}
-		if err := watchdog.RemoveContainer(dir); err != nil {
-			t.Error(err)
-		}
-		if _, err := os.Stat(marker); err == nil {
-			t.Fatal("it was carried out")
-		}
 	}
 }
 

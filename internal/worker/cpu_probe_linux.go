@@ -26,7 +26,7 @@ type procProbe map[int]time.Duration
 func (p *Process) newProbe() cpuProbe {
 	pids := []int{p.PID()}
 	if p.contained {
-		pids = proctree.WithChildren(watchdog.ContainerInit(p.dir))
+		pids = proctree.WithChildren(watchdog.RecordOf(p.dir).Init())
 	} else if p.apart != nil { // the ID may be that of a wrapper
 		pids = proctree.WithChildren(p.PID())
 	}

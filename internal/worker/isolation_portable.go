@@ -4,10 +4,8 @@ package worker
 
 import (
 	"errors"
-	"os"
 
 	"github.com/elasticcode/flow/internal/worker/isolation"
-	"github.com/elasticcode/flow/internal/worker/protocol"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -21,12 +19,4 @@ func (l *Launcher) separate(_ *Process, env messages.Environment) error {
 
 func (*Process) contain(messages.Environment, []string) ([]string, error) {
 	return nil, errors.New("containers require a node on Linux")
-}
-
-// removeAll removes a worker's inputs, and then its directory, which is the only record of them.
-func removeAll(dir string) error {
-	if err := os.RemoveAll(protocol.InputsDir(dir)); err != nil {
-		return err
-	}
-	return os.RemoveAll(dir)
 }

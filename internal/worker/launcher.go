@@ -19,6 +19,8 @@ import (
 	"github.com/elasticcode/flow/internal/worker/cgroups"
 	"github.com/elasticcode/flow/internal/worker/isolation"
 	"github.com/elasticcode/flow/internal/worker/proctree"
+	"github.com/elasticcode/flow/internal/worker/protocol"
+	"github.com/elasticcode/flow/internal/worker/watchdog"
 	"github.com/elasticcode/flow/messages"
 	sdk "github.com/elasticcode/flow/sdk/python"
 	"github.com/elasticcode/flow/sdk/typescript"
@@ -40,6 +42,7 @@ type Limits struct {
 type Config struct {
 	Watchdog []string // argv that leads to Watchdog: the node binary and "watchdog"
 	Dir      string   // workers' directories are made in it; it belongs to this launcher alone
+	Node     string   // the node's name, for the labels of containers
 	Logger   *slog.Logger
 	Limits   Limits
 	// Inherit says which variables of the node's environment functions get, which may run apart; nil: all but the node's
@@ -66,6 +69,7 @@ type Launcher struct {
 
 	templates templates
 	builds    builds
+	removals  removals
 
 	poolsMu sync.Mutex        // guards the remaining fields; mu is held while a process starts, which Join must not wait for
 	loops   map[string]*loops // by the code that they run
@@ -176,6 +180,9 @@ func (l *Launcher) endEarlierRun() error {
 	var marks []proctree.Mark
 	var dirs []string
 	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), watchdog.RecordSuffix) {
+			l.removals.add(watchdog.Record(filepath.Join(l.config.Dir, e.Name())), l.config.Logger)
+		}
 		dir, workers := filepath.Join(l.config.Dir, e.Name()), []fs.DirEntry{e}
 		hasForks := strings.HasPrefix(e.Name(), forksPrefix)
 		if hasForks {
@@ -202,6 +209,14 @@ func (l *Launcher) endEarlierRun() error {
 		}
 	}
 	return nil
+}
+
+// removeAll removes a worker's inputs, and then its directory, which is the only record of them.
+func removeAll(dir string) error {
+	if err := os.RemoveAll(protocol.InputsDir(dir)); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
 }
 
 // marksOf returns the marks of the workers' directories in a list.
@@ -288,6 +303,9 @@ func (l *Launcher) Close() error {
 	}
 	for _, p := range running {
 		<-p.Ended()
+	}
+	if err := l.removals.close(); err != nil {
+		l.config.Logger.Warn("cannot remove a worker's container; the node's next start tries again", "error", err)
 	}
 	if err := l.config.Groups.Close(); err != nil { // the next run takes it again
 		l.config.Logger.Warn("cannot remove the cgroup of builds", "error", err)

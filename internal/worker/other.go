@@ -4,7 +4,6 @@ package worker
 
 import (
 	"context"
-	"os"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -55,7 +54,3 @@ func (l *Launcher) Shared(string) []SharedProcess { return nil }
 func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Process, error) {
 	return l.Start(context.Background(), env, events)
 }
-
-func removeAll(dir string) error { return os.RemoveAll(dir) }
-
-func (*Process) shutDown() {}

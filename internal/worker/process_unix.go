@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/elasticcode/flow/internal/worker/cgroups"
+	"github.com/elasticcode/flow/internal/worker/container"
 	"github.com/elasticcode/flow/internal/worker/isolation"
 	"github.com/elasticcode/flow/internal/worker/proctree"
 	"github.com/elasticcode/flow/internal/worker/protocol"
@@ -34,7 +35,7 @@ const patience = 2 * time.Second
 // patience is more where an engine has to remove a container.
 func (p *Process) patience() time.Duration {
 	if p.contained {
-		return patience + watchdog.RemovalLimit
+		return patience + container.RemovalLimit
 	}
 	return patience
 }
@@ -188,6 +189,13 @@ func (p *Process) run(guard func()) {
 		p.removeDir()
 	}
 	excess := p.groups.OOMMessage(cgroups.Name(p.mark))
+	if p.contained {
+		record := watchdog.RecordOf(p.dir)
+		if record.OutOfMemory() {
+			excess = p.launcher.config.Groups.Limits().MemoryExcess()
+		}
+		p.launcher.removals.add(record, p.launcher.config.Logger)
+	}
 	if p.failedImport != nil {
 		tail, excess = p.failedImport.Tail, p.failedImport.Excess
 	}

@@ -88,6 +88,7 @@ func (p *Process) discard() {
 	os.Remove(p.InputsDir())
 	os.RemoveAll(p.dir)
 	removeIfUnused(p.forksDir)
+	p.launcher.removals.add(watchdog.RecordOf(p.dir), p.launcher.config.Logger)
 }
 
 func startError(env messages.Environment, err error) error {
@@ -392,9 +393,7 @@ func (p *Process) greets(env messages.Environment) protocol.Hello {
 	if relay := p.launcher.config.Relay; relay != "" && slices.Contains(env.AppOptions, protocol.TestOption) {
 		h.Relay, h.Checked = relay, true
 	}
-	if p.groups != nil {
-		h.Memory = p.groups.Limits().Memory
-	}
+	h.Memory = p.launcher.config.Groups.Limits().Memory
 	if p.launcher.config.External != nil {
 		h.External, h.Root = true, env.Dir
 	}

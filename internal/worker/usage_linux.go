@@ -21,18 +21,21 @@ func (p *Process) Used() (memory int64, cpu time.Duration) {
 	if !p.Pooled || proctree.ThreadsOf(p.PID()) <= maxSearched {
 		pids = proctree.WithChildren(p.PID())
 	}
-	if inside := watchdog.ContainerInit(p.dir); inside > 0 {
-		pids = proctree.WithChildren(inside) // the container engine does not count towards limits
+	if p.contained { // neither the engine nor the container's init process counts towards limits
+		pids = proctree.WithChildren(watchdog.RecordOf(p.dir).Init())[1:]
 	}
 	return proctree.UsageOf(pids)
 }
 
 // explain adds a note to failures during which the worker reached its process limit.
 func (p *Process) explain(events func(...Event)) func(...Event) {
-	if p.groups.Limits().Processes == 0 {
+	limit := p.launcher.config.Groups.Limits().Processes
+	if limit == 0 {
 		return events
 	}
 	known := int64(0)
+	var groups *cgroups.Groups
+	var name string
 	return func(some ...Event) {
 		now := int64(-1) // read once for all events
 		for _, e := range some {
@@ -40,13 +43,16 @@ func (p *Process) explain(events func(...Event)) func(...Event) {
 			if !ok {
 				continue
 			}
+			if groups == nil { // a container's is known only once it runs
+				groups, name = p.limitedGroup()
+			}
 			if now < 0 {
-				now = p.groups.Refused(cgroups.Name(p.mark))
+				now = groups.Refused(name)
 			}
 			more := now > known
 			known = now // also after a success, so that the next failure is not blamed on it
 			if more && done.Failure != nil {
-				done.Failure.Message += fmt.Sprintf(" (the worker reached this node's limit of %d processes and threads: --worker-processes)", p.groups.Limits().Processes)
+				done.Failure.Message += fmt.Sprintf(" (the worker reached this node's limit of %d processes and threads: --worker-processes)", limit)
 			}
 		}
 		events(some...)

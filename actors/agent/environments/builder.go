@@ -3,6 +3,7 @@ package environments
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/agent/transfer"
 	"github.com/elasticcode/flow/actors/agent/workerpool"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -56,6 +58,7 @@ type Environment struct {
 	Ready       bool
 	Failed      int    // times; it counts as failed until a build works
 	Message     string // why it failed the last time
+	EngineDown  bool   // that failure was an outage of the container engine, so the build is retried soon
 	Result      messages.Environment
 	Progress    atomic.Pointer[string]
 	cancel      context.CancelFunc
@@ -243,7 +246,9 @@ func (b *Builder) build(e *Environment) {
 			if standby {
 				env = WithoutDebugger(env)
 			}
-			worker, err = workerpool.Try(ctx, b.config.Workers, env)
+			if worker, err = workerpool.Try(ctx, b.config.Workers, env); err != nil && env.Container != nil {
+				err = b.blameOutage(preparing, e, err)
+			}
 		}
 		unforked := ""
 		if worker != nil { // here, since an agent that ends never hears of it
@@ -256,6 +261,14 @@ func (b *Builder) build(e *Environment) {
 		}
 		b.config.System.Tell(b.config.Agent, &Prepared{b, e, result, worker, unforked, err})
 	})
+}
+
+// blameOutage returns the outage of the container engine if there is one, and otherwise a trial's own error.
+func (b *Builder) blameOutage(ctx context.Context, e *Environment, trial error) error {
+	if _, err := b.config.Environments.Prepare(ctx, e.Processor, func(string) {}); errors.Is(err, contract.ErrEngineDown) {
+		return err
+	}
+	return trial
 }
 
 // Finish takes note of a build's end.
@@ -271,7 +284,8 @@ func (b *Builder) Finish(m *Prepared) {
 		b.queue = append(b.queue, e)
 		return
 	}
-	e.startFailed = false
+	wasDown := e.EngineDown
+	e.startFailed, e.EngineDown = false, errors.Is(m.err, contract.ErrEngineDown)
 	if m.err == nil {
 		e.Ready, e.Failed, e.Result, e.Warm = true, 0, m.result, m.tried
 		e.unforked = m.unforked
@@ -292,13 +306,29 @@ func (b *Builder) Finish(m *Prepared) {
 		return
 	}
 	e.Ready = false
-	e.Failed++
 	e.Message = m.err.Error()
+	if e.EngineDown {
+		b.awaitEngine(e, wasDown)
+		return
+	}
+	e.Failed++
 	// Code that is to take another's place has failed when its build has: whoever
 	// asked for that was told so, and is not to be surprised later.
 	if b.known[e.Key] == e && !e.tried {
 		e.notAgain = b.config.System.TellAfter(rebuildPause(e.Failed), b.config.Agent, &Rebuild{b, e})
 	}
+}
+
+// awaitEngine retries a build at a constant interval, even a trial, because an outage says nothing about the code.
+func (b *Builder) awaitEngine(e *Environment, logged bool) {
+	e.Failed = max(e.Failed, 1)
+	if b.known[e.Key] != e {
+		return
+	}
+	if !logged {
+		b.config.System.Log.Warn("waiting for the container engine", "processor", e.Key.Processor, "error", e.Message)
+	}
+	e.notAgain = b.config.System.TellAfter(firstRebuild, b.config.Agent, &Rebuild{b, e})
 }
 
 func isDurable(f *messages.Function) bool { return f.Kind.Durable() }

@@ -54,6 +54,8 @@ var diagnoses = []struct {
 	{is: "of a scheduler without nodes", cause: "scheduler", object: &messages.Object{Status: "starting", Message: "scheduler default has no node"}, placed: []*messages.Object{}},
 	{is: "waiting for memory", queued: 1, oldest: &messages.Explanation{Cause: "no_cpu"}, states: "waiting", others: "busy",
 		explain: func(f *fake, _ *messages.Object) { f.slots[0].Slots[0].LacksMemory = true }},
+	{is: "refused by the container engine", spec: &messages.Processor{UseContainer: true},
+		object: &messages.Object{Status: "failed", Message: "exited with status 125\ncannot start the container: docker: no such device"}},
 }
 
 // diagnosisNetwork returns a network with the given processor state and one other processor.
@@ -61,7 +63,7 @@ func diagnosisNetwork(i int) *fake {
 	at, f := &diagnoses[i], &fake{cause: diagnoses[i].cause}
 	etl := f.add(&messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Name: "etl", Spec: &messages.Object_Processor{Processor: &messages.Processor{Concurrency: 4}}})
 	f.add(&messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: "etl.load", Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: etl.Id}}})
-	spec := &messages.Processor{Concurrency: cmp.Or(at.spec.GetConcurrency(), 2), Hostname: at.spec.GetHostname(), Ratelimit: at.spec.GetRatelimit()}
+	spec := &messages.Processor{Concurrency: cmp.Or(at.spec.GetConcurrency(), 2), Hostname: at.spec.GetHostname(), Ratelimit: at.spec.GetRatelimit(), UseContainer: at.spec.GetUseContainer()}
 	o := f.add(&messages.Object{Kind: messages.Kind_KIND_PROCESSOR, Name: "report", Status: cmp.Or(at.object.GetStatus(), "running"), RequestedStatus: cmp.Or(at.object.GetRequestedStatus(), "running"),
 		Enabled: at.object.GetMessage() != "it is not enabled", Message: at.object.GetMessage(), Spec: &messages.Object_Processor{Processor: spec}})
 	place := func(processor *messages.Object, node string, d *messages.Object) {

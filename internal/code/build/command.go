@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/code/redact"
+	"github.com/elasticcode/flow/internal/worker/container"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -33,6 +34,7 @@ type Command struct {
 	Env      []string
 	Secrets  []string // more variables, which Isolation.Command adds to env
 	Argv     []string
+	Input    string   // its standard input
 	Name     string   // for people; empty: the program's
 	Lock     *os.File // of what it builds
 	Progress func(string)
@@ -48,7 +50,7 @@ type CommandError struct {
 
 func (e *CommandError) Error() string {
 	text := fmt.Sprintf("%s: %v", filepath.Base(e.argv[0]), e.err)
-	if said := slices.DeleteFunc(slices.Clone(e.said), aboutPip); len(said) > 0 {
+	if said := slices.DeleteFunc(slices.Clone(e.said), func(line string) bool { return aboutPip(line) || container.IsHelp(line) }); len(said) > 0 {
 		text += ":\n" + strings.Join(said[max(0, len(said)-MaxErrorLines):], "\n")
 	}
 	return text
@@ -92,6 +94,9 @@ func (c Command) Run(ctx context.Context) error {
 	InheritLock(cmd, c.Lock)
 	cmd.WaitDelay = 5 * time.Second // for what it started in the background and left holding its output
 	cmd.Dir, cmd.Env = c.Dir, c.Env
+	if c.Input != "" {
+		cmd.Stdin = strings.NewReader(c.Input)
+	}
 	said := &lines{progress: c.Progress, mask: c.Mask}
 	cmd.Stdout, cmd.Stderr = said, said
 	err := RunGroup(cmd)

@@ -11,57 +11,118 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/internal/worker/container"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	podman = "podman"
+	docker = "docker"
 )
 
 // engines are the supported container engines, in order of preference. They take the same
 // arguments.
-var engines = []string{"podman", "docker"}
+var engines = []string{podman, docker}
 
-// EngineTimeout is the timeout for querying an engine.
-const EngineTimeout = 20 * time.Second
+// engineTimeout is the timeout for querying an engine.
+const engineTimeout = 20 * time.Second
+
+const opFindEngine = "find container engine"
 
 // Engine is a container engine of this node.
 type Engine struct {
 	Path string
-	User string // the node's UID:GID inside a container
+
+	name     string
+	rootless bool // root in a container is an ordinary user of the host
 }
 
-// FindEngine returns the first engine that responds. The docker program may be installed without a
-// running daemon.
+// FindEngine returns the first engine that responds. If none of the installed ones does, the error
+// matches contract.ErrEngineDown.
 func FindEngine(ctx context.Context) (Engine, error) {
-	var silent []string
+	var reasons []string
 	for _, name := range engines {
 		path, err := exec.LookPath(name)
 		if err != nil {
 			continue
 		}
-		out, err := Engine{Path: path}.Run(ctx, EngineTimeout, "info", "--format", "{{json .}}")
-		if err != nil {
-			silent = append(silent, fmt.Sprintf("%s is not responding: %v", name, err))
-			continue
+		e := Engine{Path: path, name: name}
+		if e.rootless, err = e.info(ctx); err == nil {
+			return e, nil
 		}
-		return Engine{path, userIn(name, out)}, nil
+		reasons = append(reasons, fmt.Sprintf("%s is not responding: %v", name, err))
 	}
-	why := "this node has neither " + strings.Join(engines, " nor ") + " in its PATH"
-	if len(silent) > 0 {
-		why = strings.Join(silent, "; ")
+	if len(reasons) > 0 {
+		return Engine{}, newOutage(strings.Join(reasons, "; "))
 	}
-	return Engine{}, messages.Errorf(messages.NotFound, "find container engine", strings.Join(engines, ", "), "%s", why).
-		WithHint("install podman or start docker on each node, or omit --use-container to run functions as processes")
+	return Engine{}, messages.Errorf(messages.NotFound, opFindEngine, "", "this node has neither %s in its PATH", strings.Join(engines, " nor ")).
+		WithHint("install podman or docker on each node, or omit --use-container to run functions as processes")
 }
 
-// userIn returns the container user that can read the node's files: root with a rootless engine,
-// and otherwise the node's own ID.
-func userIn(name string, info []byte) string {
-	if name == "docker" && !strings.Contains(string(info), "name=rootless") {
-		return fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())
+// info returns an error unless the engine responds.
+func (e Engine) info(ctx context.Context) (rootless bool, err error) {
+	out, err := e.run(ctx, engineTimeout, "info", "--format", "{{json .}}")
+	if err != nil {
+		return false, err
 	}
-	return "0:0"
+	var info struct {
+		ServerErrors    []string // before version 28.1, docker lists them and exits with 0
+		SecurityOptions []string
+		Host            struct{ Security struct{ Rootless bool } } // podman's
+	}
+	if err := json.Unmarshal(out, &info); err != nil {
+		return false, fmt.Errorf("cannot parse the output of %s info: %w", e.Path, err)
+	}
+	if len(info.ServerErrors) > 0 {
+		return false, errors.New(container.Reason(strings.Join(info.ServerErrors, "\n")))
+	}
+	return info.Host.Security.Rootless || slices.Contains(info.SecurityOptions, "name=rootless"), nil
 }
 
-// Run runs the engine and returns its output. An error includes the last line of stderr.
-func (e Engine) Run(ctx context.Context, limit time.Duration, args ...string) ([]byte, error) {
+// Outage returns an error that matches contract.ErrEngineDown if the engine does not respond now, and
+// otherwise nil. It tells the engine's failures from those of an image or a build.
+func (e Engine) Outage(ctx context.Context) error {
+	if _, err := e.info(ctx); err != nil && ctx.Err() == nil {
+		return newOutage(fmt.Sprintf("%s is not responding: %v", e.name, err))
+	}
+	return nil
+}
+
+// outage is an error for users that also matches contract.ErrEngineDown.
+type outage struct{ shown *messages.Error }
+
+func (o outage) Error() string   { return o.shown.Error() }
+func (o outage) Unwrap() []error { return []error{o.shown, contract.ErrEngineDown} }
+
+func newOutage(reason string) error {
+	err := messages.Errorf(messages.Unavailable, opFindEngine, "", "%s", reason)
+	if strings.Contains(reason, "newuidmap") { // a setuid program, which podman needs without root
+		return outage{err.WithHint("under systemd, NoNewPrivileges causes this, so add the drop-in deploy/flow-containers.conf to the node's unit")}
+	}
+	return outage{err.WithHint("start the engine, and check that the node's user can use it")}
+}
+
+// IsHostRoot reports whether the node's user in a container is the host's root.
+func (e Engine) IsHostRoot() bool { return os.Getuid() == 0 && !e.rootless }
+
+// Container returns the container in which an image's code runs, unless it is isolated.
+func (image Image) Container() *messages.Container {
+	e := image.Engine
+	c := &messages.Container{Engine: e.Path, Image: image.Reference}
+	switch {
+	case e.IsHostRoot() && image.hasUser:
+		c.User = container.ImageUser
+	case e.rootless: // only this user can read the node's files
+		c.User = "0:0"
+	default:
+		c.User = fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())
+	}
+	return c
+}
+
+// run runs the engine and returns its output. An error has the engine's own reason.
+func (e Engine) run(ctx context.Context, limit time.Duration, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, e.Path, args...)
@@ -72,71 +133,24 @@ func (e Engine) Run(ctx context.Context, limit time.Duration, args ...string) ([
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		if lines := strings.Split(strings.TrimSpace(string(exit.Stderr)), "\n"); lines[len(lines)-1] != "" {
-			return nil, fmt.Errorf("%.500s", strings.TrimPrefix(lines[len(lines)-1], "Error: "))
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		if reason := container.Reason(string(exit.Stderr)); reason != "" {
+			return nil, engineError{reason}
 		}
 	}
 	return out, err
 }
 
-// Pin resolves an image to its digest, since a tag can change over time and differ between nodes.
-// An image that is already on this node is not pulled again.
-func (e Engine) Pin(ctx context.Context, name string) (string, error) {
-	found, err := e.image(ctx, name)
-	if err != nil {
-		if err := e.pull(ctx, name); err != nil {
-			return "", messages.Errorf(messages.NotFound, "find image", name, "the image is not on this node, and %v", err).
-				WithHint("push the image to a registry, or load it on each node and pass its ID as --container-image sha256:ID")
-		}
-		if found, err = e.image(ctx, name); err != nil {
-			return "", messages.Errorf(messages.Unavailable, "find image", name, "%v", err)
-		}
-	}
-	return found, nil
-}
+// engineError is a failure that the engine has explained.
+type engineError struct{ printed string }
 
-// isLocalImage reports whether a name is in no registry. Images that podman built are named localhost/NAME.
-func isLocalImage(name string) bool {
-	return strings.HasPrefix(name, "localhost/") || strings.HasPrefix(name, "sha256:")
-}
+func (e engineError) Error() string { return e.printed }
 
-// pull downloads an image.
-func (e Engine) pull(ctx context.Context, name string) error {
-	if isLocalImage(name) {
-		return errors.New("an image whose name starts with localhost/ or sha256: cannot be pulled from a registry")
+// Output runs a short program in a container, and returns what it writes.
+func (e Engine) Output(ctx context.Context, spec container.Spec, arguments ...string) ([]byte, error) {
+	out, err := e.run(ctx, ScriptTimeout, spec.Command(arguments...)[1:]...)
+	if err != nil { // after a timeout, the container is still running
+		_ = container.Remove(context.WithoutCancel(ctx), e.Path, spec.Name) // the first error says more
 	}
-	if _, err := e.Run(ctx, Timeout, "pull", "--quiet", name); err != nil {
-		return fmt.Errorf("pulling the image failed: %w", err)
-	}
-	return nil
-}
-
-// image returns the digest of a local image.
-func (e Engine) image(ctx context.Context, name string) (string, error) {
-	out, err := e.Run(ctx, EngineTimeout, "image", "inspect", name)
-	if err != nil {
-		return "", err
-	}
-	var found []struct {
-		ID          string `json:"Id"`
-		RepoDigests []string
-	}
-	if err := json.Unmarshal(out, &found); err != nil || len(found) == 0 {
-		return "", fmt.Errorf("cannot parse the output of %s for image %s: %v", e.Path, name, err)
-	}
-	bare, _, _ := strings.Cut(name, "@")
-	if at := strings.LastIndex(bare, ":"); at > strings.LastIndex(bare, "/") {
-		bare = bare[:at]
-	}
-	// An image may have several names. Saving and loading it keeps its ID but not its digests, so
-	// those help only if other nodes can pull it.
-	digests := slices.DeleteFunc(found[0].RepoDigests, func(d string) bool { return isLocalImage(d) || isLocalImage(name) })
-	if at := slices.IndexFunc(digests, func(d string) bool { return strings.HasPrefix(d, bare+"@") }); at >= 0 {
-		return digests[at], nil
-	}
-	if len(digests) > 0 {
-		return digests[0], nil
-	}
-	return "sha256:" + strings.TrimPrefix(found[0].ID, "sha256:"), nil
+	return out, err
 }

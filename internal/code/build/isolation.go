@@ -73,17 +73,21 @@ func (a *Isolation) give(user int) error {
 		return nil
 	}
 	for _, dir := range a.Writable {
-		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil {
-				return err
-			}
-			return os.Lchown(path, user, user)
-		})
-		if err != nil {
+		if err := Chown(dir, user, user); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Chown changes the owner of a directory and everything in it. It does not follow links.
+func Chown(dir string, user, group int) error {
+	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Lchown(path, user, group)
+	})
 }
 
 // Container isolates a build step that runs in a container.

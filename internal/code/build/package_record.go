@@ -12,6 +12,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/code/diskcache"
 	"github.com/elasticcode/flow/internal/state/commitlevel"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -47,7 +48,7 @@ func (d *Deployment) Install(ctx context.Context, in RecordedInstall) error {
 	existed := diskcache.IsReady(in.UsualDir)
 	unavailable := in.Build(record, false)
 	if unavailable != nil {
-		if record == "" || ctx.Err() != nil {
+		if record == "" || ctx.Err() != nil || errors.Is(unavailable, contract.ErrEngineDown) {
 			return unavailable
 		}
 		d.Progress("cannot install the recorded package versions: resolving them again")
@@ -74,10 +75,17 @@ func (d *Deployment) Install(ctx context.Context, in RecordedInstall) error {
 	case found == "":
 	case d.predates(in.UsualDir):
 		d.Warn("runs with %s, because the environment was built before the upgrade", found)
-	case unavailable != nil || in.Build(record, true) != nil:
-		d.Warn("runs with %s, because the recorded versions cannot be installed", found)
-		return errors.Join(context.Cause(ctx), in.Build("", false))
 	default:
+		if unavailable == nil {
+			unavailable = in.Build(record, true)
+		}
+		if errors.Is(unavailable, contract.ErrEngineDown) {
+			return unavailable
+		}
+		if unavailable != nil {
+			d.Warn("runs with %s, because the recorded versions cannot be installed", found)
+			return errors.Join(context.Cause(ctx), in.Build("", false))
+		}
 		if own, _ = in.Read(); in.differences(own, record) != "" { // an unreadable record has no differences
 			d.Warn("runs with %s, because the installer ignored the recorded versions", in.differences(own, record))
 		}

@@ -3,7 +3,6 @@ package build
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -34,16 +33,16 @@ func (s Secrets) Variables() (env []string) {
 	return env
 }
 
-// WriteFile writes the secrets in the format of docker's --env-file, which has no way to quote a newline.
-func (s Secrets) WriteFile(path string) error {
+// EnvFile returns the secrets in the format of docker's --env-file, which has no way to quote a newline.
+func (s Secrets) EnvFile() (string, error) {
 	var text strings.Builder
 	for _, v := range s.Variables() {
 		if name, _, _ := strings.Cut(v, "="); strings.Contains(v, "\n") {
-			return fmt.Errorf("build secret %s has several lines, but container builds support only single-line secrets", name)
+			return "", fmt.Errorf("build secret %s has several lines, but container builds support only single-line secrets", name)
 		}
 		text.WriteString(v + "\n")
 	}
-	return os.WriteFile(path, []byte(text.String()), 0o600)
+	return text.String(), nil
 }
 
 // Key returns the key of an environment that is built with these secrets. Without secrets, it is diskcache.Key(parts).

@@ -23,6 +23,9 @@ func CheckParsed(m Module, commit, by string, functions []*messages.Function, re
 // DecodeFunctions takes what one of our readers writes of a module's text.
 func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messages.Function, reason string, err error) {
 	out, err := read()
+	if _, explained := errors.AsType[*messages.Error](err); explained {
+		return nil, "", err
+	}
 	if err != nil {
 		return nil, "", messages.Errorf(messages.Unavailable, "read module", m.Name, "%v", err)
 	}

@@ -12,14 +12,16 @@ import (
 
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/diskcache"
+	"github.com/elasticcode/flow/internal/worker/container"
+	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
 )
 
 // PrepareInContainer prepares a checkout to run in e.Container, whose interpreter installs the requirements.
-func (s *Installer) PrepareInContainer(ctx context.Context, p *messages.Processor, c build.Checkout, progress func(string), e *messages.Environment) (err error) {
+func (s *Installer) PrepareInContainer(ctx context.Context, engine build.Engine, p *messages.Processor, c build.Checkout, progress func(string), e *messages.Environment) (err error) {
 	e.Paths, e.ModulePath, e.Overrides = SearchPath(c), c.Module.FileToLoad(), p.GetOverrides()
-	e.Interpreter = cmp.Or(p.GetPython(), "python3")
-	e.Packages, err = s.containedPackages(ctx, p, c, e, progress)
+	e.Interpreter = interpreterInImage(p)
+	e.Packages, err = s.containedPackages(ctx, engine, p, c, e, progress)
 	if e.Packages != "" {
 		e.Paths = append(e.Paths, filepath.Join(e.Packages, "packages"))
 	}
@@ -28,7 +30,7 @@ func (s *Installer) PrepareInContainer(ctx context.Context, p *messages.Processo
 
 // containedPackages installs the requirements and the project with the image's pip. It returns the
 // directory, or "" if there is nothing to install.
-func (s *Installer) containedPackages(ctx context.Context, p *messages.Processor, c build.Checkout, e *messages.Environment, progress func(string)) (string, error) {
+func (s *Installer) containedPackages(ctx context.Context, engine build.Engine, p *messages.Processor, c build.Checkout, e *messages.Environment, progress func(string)) (string, error) {
 	n, err := s.needsOf(p, build.Interpreter{Path: e.Interpreter, Version: e.Container.Image}, c)
 	if err != nil {
 		return "", err
@@ -36,8 +38,8 @@ func (s *Installer) containedPackages(ctx context.Context, p *messages.Processor
 	if n.project {
 		whole := n
 		whole.Package = cmp.Or(n.Package, ".") + "/" // so its key differs from that of the requirements alone
-		dir, err := s.recordedContained(ctx, whole, c, e, progress)
-		if err == nil || ctx.Err() != nil {
+		dir, err := s.recordedContained(ctx, engine, whole, c, e, progress)
+		if err == nil || ctx.Err() != nil || errors.Is(err, contract.ErrEngineDown) {
 			return dir, err
 		}
 		// The image may have all the project's dependencies but no tools to build it.
@@ -48,7 +50,7 @@ func (s *Installer) containedPackages(ctx context.Context, p *messages.Processor
 	if n.Requirements == "" {
 		return "", nil
 	}
-	return s.recordedContained(ctx, n, c, e, progress)
+	return s.recordedContained(ctx, engine, n, c, e, progress)
 }
 
 // indexVariables are the node's variables that configure pip's indexes without referring to local
@@ -57,8 +59,8 @@ var indexVariables = []string{"PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL", "PIP_TRUST
 
 // pipVariables returns pip's environment in a container. The node's variables are passed by name
 // for the engine to look up, because they may contain passwords and command lines are public.
-func (s *Installer) pipVariables(home string) []string {
-	variables := []string{"HOME=" + home, "PIP_NO_CACHE_DIR=1", "PIP_RETRIES=" + cmp.Or(os.Getenv("PIP_RETRIES"), "1")}
+func (s *Installer) pipVariables() []string {
+	variables := []string{"PIP_NO_CACHE_DIR=1", "PIP_RETRIES=" + cmp.Or(os.Getenv("PIP_RETRIES"), "1")}
 	for _, v := range build.Environ(s.Inherit) {
 		if name, _, _ := strings.Cut(v, "="); slices.Contains(indexVariables, strings.ToUpper(name)) && s.Secrets.Values[name] == "" {
 			variables = append(variables, name)
@@ -68,7 +70,7 @@ func (s *Installer) pipVariables(home string) []string {
 }
 
 // installContained installs packages once for all commits with the same requirements.
-func (s *Installer) installContained(ctx context.Context, n needs, c build.Checkout, e *messages.Environment, progress func(string)) (string, error) {
+func (s *Installer) installContained(ctx context.Context, engine build.Engine, n needs, c build.Checkout, e *messages.Environment, progress func(string)) (string, error) {
 	key := n.key()
 	dir := filepath.Join(s.Dir, "environments", key)
 	waiting, cancel := context.WithTimeoutCause(ctx, build.Timeout, fmt.Errorf("timed out after %v: an earlier installation of the same packages is still running on this node", build.Timeout))
@@ -85,7 +87,8 @@ func (s *Installer) installContained(ctx context.Context, n needs, c build.Check
 		return "", build.Failure(c, err)
 	}
 	sources := c.Dir
-	if n.Commit != "" { // local packages are built in place, and the checkout is read-only
+	// Local packages are built in place, but the checkout is read-only. The image's user cannot even read it.
+	if n.Commit != "" || e.Container.User == container.ImageUser {
 		sources = filepath.Join(dir, "sources")
 		defer os.RemoveAll(sources)
 		if err := diskcache.CopyFiles(c.Dir, sources); err != nil {
@@ -102,36 +105,20 @@ func (s *Installer) installContained(ctx context.Context, n needs, c build.Check
 		}
 	}
 	progress("installing packages in " + e.Container.Image)
-	name := "flow-build-" + key
-	remove := func() {
-		_, _ = build.Engine{Path: e.Container.Engine}.Run(context.WithoutCancel(ctx), build.EngineTimeout, "rm", "--force", name)
-	}
-	remove() // left over from an interrupted build
-	apart := s.Isolation(dir, []string{dir}, []string{c.Dir})
-	container, err := apart.Container(e.Container)
-	if err != nil {
-		return "", build.Failure(c, err)
-	}
-	argv := container.Run(name, filepath.Join(sources, filepath.FromSlash(n.Folder)), []string{dir}, []string{c.Dir}, s.pipVariables(dir), e.Interpreter)
-	if len(s.Secrets.Values) > 0 { // in a file, because variables such as DOCKER_HOST would affect the engine itself
-		file := dir + ".env"
-		defer os.Remove(file)
-		if err := s.Secrets.WriteFile(file); err != nil {
-			return "", build.Failure(c, err)
-		}
-		argv = slices.Insert(argv, slices.Index(argv, "--name"), "--env-file", file)
-	}
-	argv = append(argv, "-m", "pip", "install", "--disable-pip-version-check", "--no-input", "--target", filepath.Join(dir, "packages"),
-		"--requirement", filepath.Join(dir, "requirements.txt"), "--constraint", filepath.Join(dir, "constraints.txt"))
+	pip := []string{"-m", "pip", "install", "--disable-pip-version-check", "--no-input", "--target", filepath.Join(dir, "packages"),
+		"--requirement", filepath.Join(dir, "requirements.txt"), "--constraint", filepath.Join(dir, "constraints.txt")}
 	if n.project {
-		argv = append(argv, filepath.Join(sources, filepath.FromSlash(n.Package)))
+		pip = append(pip, filepath.Join(sources, filepath.FromSlash(n.Package)))
 	}
-	install := build.Command{Dir: dir, Env: build.Environ(nil), Lock: hold.File, Progress: progress, Mask: s.Secrets.Mask, Name: "pip", Argv: argv}
-	if err := install.Run(ctx); err != nil {
-		remove()
+	step := imageBuild{engine: engine, container: e.Container, interpreter: e.Interpreter, arguments: pip,
+		output: dir, checkout: c.Dir, workDir: filepath.Join(sources, filepath.FromSlash(n.Folder)), lock: hold.File, progress: progress}
+	if err := s.buildInImage(ctx, step); err != nil {
+		if outage := engine.Outage(ctx); outage != nil {
+			return "", outage
+		}
 		return "", build.Failure(c, err)
 	}
-	if err := errors.Join(apart.End(), diskcache.SyncTree(dir), diskcache.WriteIn(dir, diskcache.ReadyMark, "")); err != nil {
+	if err := errors.Join(diskcache.SyncTree(dir), diskcache.WriteIn(dir, diskcache.ReadyMark, "")); err != nil {
 		return "", build.Failure(c, err)
 	}
 	return dir, s.MarkUsed(dir)

@@ -14,6 +14,9 @@ import (
 type Language struct {
 	Installer *Installer
 	build.Interpreter
+
+	// inImage replaces runScript for an image's interpreter. It is nil for the node's own.
+	inImage func(ctx context.Context, program string, input []byte) ([]byte, error)
 }
 
 // Functions returns a module's public functions with the processor's overrides, without running them.
@@ -39,7 +42,12 @@ func (l Language) readFunctions(ctx context.Context, m module.Module, commit str
 // parseFunctions gives the public functions of a text, or why it is no Python.
 func (l Language) parseFunctions(ctx context.Context, m module.Module, text []byte) (functions []*messages.Function, reason string, err error) {
 	return module.DecodeFunctions(m, func() ([]byte, error) {
-		return l.Installer.Parse(l.Interpreter, text, nil, func() ([]byte, error) { return runScript(ctx, l.Interpreter, runner.Parser, text) })
+		return l.Installer.Parse(l.Interpreter, text, nil, func() ([]byte, error) {
+			if l.inImage != nil {
+				return l.inImage(ctx, runner.Parser, text)
+			}
+			return runScript(ctx, l.Interpreter, runner.Parser, text)
+		})
 	})
 }
 

@@ -32,9 +32,9 @@ func (s *Installer) recordedEnvironment(ctx context.Context, n needs, c build.Ch
 }
 
 // recordedContained is like installContained, and uses the commit's recorded versions.
-func (s *Installer) recordedContained(ctx context.Context, n needs, c build.Checkout, e *messages.Environment, progress func(string)) (dir string, err error) {
+func (s *Installer) recordedContained(ctx context.Context, engine build.Engine, n needs, c build.Checkout, e *messages.Environment, progress func(string)) (dir string, err error) {
 	err = s.installPython(ctx, n, "packages", func(n needs) (string, error) {
-		dir, err = s.installContained(ctx, n, c, e, progress)
+		dir, err = s.installContained(ctx, engine, n, c, e, progress)
 		return dir, err
 	})
 	return dir, err

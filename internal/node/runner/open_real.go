@@ -39,7 +39,11 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	as := func(apart bool) func(name string) bool {
 		return func(name string) bool { return inherits(name, apart) }
 	}
-	repositories, err := code.New(code.Config{Dir: filepath.Join(p.Path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.ReadRepository, CodeStore: codeStores(inputs), StartFailed: environments.StartFailed, BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
+	node := c.Name
+	if p.Directory != nil { // it remembers the name from an earlier start
+		node = p.Directory.Identity().Name
+	}
+	repositories, err := code.New(code.Config{Dir: filepath.Join(p.Path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.ReadRepository, CodeStore: codeStores(inputs), StartFailed: environments.StartFailed, Node: node, ProcessorOf: environments.ProcessorOf, BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
 	if err != nil {
 		return Runtime{}, err
 	}
@@ -55,7 +59,7 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	if err := proctree.BecomeSubreaper(); err != nil {
 		logger.Warn("cannot adopt orphaned processes; they may outlive their workers", "error", err)
 	}
-	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.Path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.API, Relay: c.TestRelay, Logger: logger})
+	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.Path, "workers"), Node: node, Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.API, Relay: c.TestRelay, Logger: logger})
 	if err != nil {
 		return Runtime{}, err
 	}

@@ -273,10 +273,29 @@ func removeGroup(dir string) error {
 
 // OOMMessage returns a message if a worker was killed for exceeding its memory limit.
 func (g *Groups) OOMMessage(name string) string {
-	if g == nil || g.bounds.Memory == 0 || g.count(name, "oom_kill", "memory.events", "memory.oom_control") == 0 {
+	if g == nil || g.bounds.Memory == 0 || g.OOMKills(name) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the worker exceeded this node's memory limit of %d MiB (--worker-memory)", g.bounds.Memory>>20)
+	return g.bounds.MemoryExcess()
+}
+
+// OOMKills counts the processes that were killed at a group's memory limit.
+func (g *Groups) OOMKills(name string) int64 {
+	return g.count(name, "oom_kill", "memory.events", "memory.oom_control")
+}
+
+// Of returns the groups that a process is in, such as a container's. Their name is "", and they serve only
+// for reading counters. It omits the groups that this process cannot see.
+func Of(pid int, b Bounds) *Groups {
+	own, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cgroup")) // an exited process has none
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	g := &Groups{bounds: b}
+	for _, controller := range []string{"", "memory", "pids"} {
+		if dir := groupOf(controller, string(own), string(mounts)); dir != "" {
+			g.trees = append(g.trees, tree{dir: dir})
+		}
+	}
+	return g
 }
 
 // Refused counts how often a worker could not start a process or a thread.

@@ -175,13 +175,16 @@ func Wrap(self []string, a Apart, argv []string) []string {
 	return slices.Concat(self, []string{string(spec)}, argv)
 }
 
+// UserName is the name of every user without a passwd entry.
+const UserName = "flow"
+
 // AtHome returns an environment with dir as the home directory, for a user without a passwd entry.
 func AtHome(env []string, dir string) []string {
 	env = slices.DeleteFunc(slices.Clone(env), func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains([]string{"HOME", "USER", "LOGNAME", "TMPDIR"}, name) || strings.HasPrefix(name, "XDG_")
 	})
-	return append(env, "HOME="+dir, "USER=flow", "LOGNAME=flow")
+	return append(env, "HOME="+dir, "USER="+UserName, "LOGNAME="+UserName)
 }
 
 // Readable makes a directory's content readable by all users who can reach it. The node's own

@@ -43,7 +43,6 @@ func closeOnExec() {
 
 // No worker has a container or a template, so the rest has nothing to do.
 
-func contain() int                 { return 2 }
-func inside([]string) int          { return 2 }
-func adopt([]string) int           { return 2 }
-func RemoveContainer(string) error { return nil }
+func contain() int        { return 2 }
+func inside([]string) int { return 2 }
+func adopt([]string) int  { return 2 }

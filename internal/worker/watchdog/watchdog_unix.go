@@ -56,9 +56,6 @@ const AdoptArg = "adopt"
 const (
 	ContainerArg = "container" // the outer process's first argument, instead of a mark
 	InsideArg    = "inside"    // the inner process's first argument
-
-	ContainerRecord = "container.json" // in a worker's directory; records the container to remove
-	RemovalLimit    = 20 * time.Second
 )
 
 // Descriptors that a watchdog inherits; the interpreter gets the first four under the same numbers.
@@ -111,9 +108,7 @@ func Main(args []string) int {
 	fmt.Fprintln(control, ReportStarted, pid)
 	return supervise(pid, control, groups, func(pid int, none <-chan struct{}) {
 		end(pid, none)
-		if err := RemoveContainer("."); err != nil {
-			fmt.Fprintln(os.Stderr, err) // the node tries again
-		}
+		removeOwnContainer()
 	})
 }
 

@@ -195,7 +195,11 @@ func examineProcessors(say view.Wording, all []*messages.Object) (findings []Fin
 		case o.RequestedStatus != "running":
 			good++
 		case strings.HasPrefix(o.Status, "fail") || o.Status == "error":
-			findings = append(findings, Finding{what, Fail, cmp.Or(o.Message, o.Status), say("fix the code, then run: flowcli proc restart ", "mend the code and: flowcli proc restart ") + o.Name})
+			fix := say("fix the code, then run: flowcli proc restart ", "mend the code and: flowcli proc restart ")
+			if o.GetProcessor().GetUseContainer() { // the cause can also be in the image or the engine
+				fix = "correct the cause, then run: flowcli proc restart "
+			}
+			findings = append(findings, Finding{what, Fail, cmp.Or(o.Message, o.Status), fix + o.Name})
 		case o.Status != "running" && o.Message != "":
 			findings = append(findings, Finding{what, Warn, o.Status + ": " + o.Message, "flowcli explain processor " + o.Name})
 		case shortfall > 0 && !o.GetProcessor().GetAuto() && !o.GetProcessor().SharesProcesses(): // with auto, any burst can request more than the nodes have

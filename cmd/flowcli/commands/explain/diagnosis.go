@@ -59,10 +59,18 @@ func (s *diagnosis) diagnoseFailed() {
 		s.reason = s.say("no node can isolate its functions from the node's files and keys", "no node can keep its functions from the node's files and keys")
 		s.fixes = []string{s.say("start a node as root or with --isolation none", "start a node as root, or one with --isolation none"), "if you trust the code: flowcli update processor " + o.Name + s.say(" --isolated no", " --apart no")}
 	case p.Commit != "" || p.Gittag != "": // a restart would run the same commit
-		s.fixes = []string{s.say("fix the code, then run: flowcli update processor ", "mend its code, then: flowcli update processor ") + o.Name + " --commit COMMIT"}
+		s.fixes = []string{s.afterFixing() + "flowcli update processor " + o.Name + " --commit COMMIT"}
 	default:
-		s.fixes = []string{s.say("fix the code, then run: flowcli proc restart ", "mend its code, then: flowcli proc restart ") + o.Name}
+		s.fixes = []string{s.afterFixing() + "flowcli proc restart " + o.Name}
 	}
+}
+
+// afterFixing returns the start of the advice for code that does not build or start.
+func (s *diagnosis) afterFixing() string {
+	if s.processor.GetProcessor().GetUseContainer() { // the cause can also be in the image or the engine
+		return "correct the cause, then run: "
+	}
+	return s.say("fix the code, then run: ", "mend its code, then: ")
 }
 
 func (s *diagnosis) diagnoseStarting() {

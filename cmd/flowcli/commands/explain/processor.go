@@ -221,7 +221,7 @@ func (s *diagnosis) warnings() (all []warning) {
 	if s.update != "" {
 		m := warning{name: "update", text: s.update}
 		if s.cause == "update_failed" {
-			m.fix = s.say("fix the code, then run: ", "mend its code, then: ") + again
+			m.fix = s.afterFixing() + again
 		}
 		all = append(all, m)
 	}
