@@ -108,7 +108,7 @@ clean: ## remove the build output
 # The manual describes the targets below where they are needed.
 
 # As root on Debian, install the programs that some tests need.
-PACKAGES = chromium chromium-headless-shell iproute2 lsof nftables nginx-light openssl pgbouncer postgresql procps prometheus python3-venv redis-server strace util-linux
+PACKAGES = chromium chromium-headless-shell curl iproute2 lsof nftables nginx-light openssl pgbouncer postgresql procps prometheus python3-venv redis-server strace util-linux
 packages:
 	@test "$$(dpkg -s $(PACKAGES) 2>/dev/null | grep -c 'ok installed')" = $(words $(PACKAGES)) || \
 	  { apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends $(PACKAGES) >/dev/null; }
@@ -143,7 +143,7 @@ ui-pictures: build ui/node_modules
 	cd ui && npm run --silent pictures
 
 # Build the container image as an OCI layout in bin/image (needs mmdebstrap and umoci).
-image: build
+image: programs
 	deploy/image.sh bin/image
 
 # Run the quickstart in that image with the node as PID 1 (needs root).

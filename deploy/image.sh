@@ -1,6 +1,7 @@
 #!/bin/sh
 # Writes the image of deploy/Containerfile as an OCI layout, without a container engine: deploy/image.sh DIR
-# It needs mmdebstrap and umoci. MIRROR sets the Debian archive. Use snapshot.debian.org for reproducible packages.
+# Load it with: tar -C DIR -c . | docker load
+# It needs mmdebstrap, umoci and python3. MIRROR sets the Debian archive. Use snapshot.debian.org for reproducible packages.
 set -eu
 layout=${1:?pass the output directory}
 for tool in mmdebstrap umoci; do
@@ -21,7 +22,7 @@ mmdebstrap --variant=apt --skip=cleanup/run --include="passwd $packages ${PACKAG
 	--customize-hook='chroot "$1" git config --system --add safe.directory "*"' \
 	--customize-hook='upload bin/node /usr/local/bin/flow-node' --customize-hook='upload bin/flowcli /usr/local/bin/flowcli' \
 	--customize-hook='chmod 755 "$1"/usr/local/bin/flow*; rm -f "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/etc/apt/apt.conf.d/99mmdebstrap' \
-	bookworm "$work/root.tar" ${MIRROR:+"$MIRROR"}
+	"$(said FROM | sed 's/debian://; s/-slim//')" "$work/root.tar" ${MIRROR:+"$MIRROR"}
 
 [ -d "$layout" ] || umoci init --layout "$layout"
 umoci new --image "$layout:flow"
@@ -31,4 +32,5 @@ umoci config --no-history --image "$layout:flow" --created "$(date -u -d "@$SOUR
 	--config.volume "$(said VOLUME)" --config.stopsignal "$(said STOPSIGNAL)" \
 	$(printf -- '--config.env %s ' PATH=/usr/local/bin:/usr/bin:/bin $(said ENV)) $(printf -- '--config.exposedports %s/tcp ' $(said EXPOSE))
 umoci gc --layout "$layout"
+python3 deploy/docker_manifest.py "$layout" flow
 echo "oci:$layout:flow"

@@ -31,6 +31,9 @@ func TestImageVariablesAreNodeFlags(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, name := range regexp.MustCompile(`FLOW_[A-Z_]+`).FindAllString(string(text), -1) {
+			if file == "Containerfile" && name == "FLOW_API" { // its header sets this for flowcli
+				continue
+			}
 			set++
 			if flag := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(name, "FLOW_"), "_", "-")); !slices.Contains(flags, flag) {
 				t.Errorf("%s sets %s, and the node has no --%s", file, name, flag)

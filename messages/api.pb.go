@@ -2982,7 +2982,7 @@ type HealthReport struct {
 	Warnings []*SocketWarning `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The number of warnings, including any that were omitted.
 	TotalWarnings int32 `protobuf:"varint,5,opt,name=total_warnings,json=totalWarnings,proto3" json:"total_warnings,omitempty"`
-	// The processors and queues whose runnable calls have had no external node for over a minute.
+	// The processors and queues whose runnable calls have had no node for over a minute.
 	Unserved      []*UnservedQueue `protobuf:"bytes,6,rep,name=unserved,proto3" json:"unserved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3060,7 +3060,7 @@ func (x *HealthReport) GetUnserved() []*UnservedQueue {
 	return nil
 }
 
-// Calls that could run, but for which no external node is ready.
+// Calls that could run, but for which no node is ready.
 type UnservedQueue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The processor's name.

@@ -75,6 +75,7 @@ type Group struct {
 	peers     *peers
 	beats     *pulse.Heartbeats
 	reads     reads
+	stall     stall
 	room      room
 	copies    copies
 	small     sizeMeter

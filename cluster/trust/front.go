@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -91,7 +92,15 @@ func (e *sniffedConn) detect() error {
 func isLocal(c net.Conn) bool {
 	remote, ok := c.RemoteAddr().(*net.TCPAddr)
 	local, too := c.LocalAddr().(*net.TCPAddr)
-	return ok && too && (remote.IP.IsLoopback() || remote.IP.Equal(local.IP))
+	if !ok || !too {
+		return false
+	}
+	if remote.IP.IsLoopback() || remote.IP.Equal(local.IP) {
+		return true
+	}
+	// A container engine masquerades connections to its bridge's address as another address of the machine.
+	own, _ := net.InterfaceAddrs() // on error, the connection counts as remote
+	return slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(remote.IP) })
 }
 
 func (e *sniffedConn) Write(b []byte) (int, error) {

@@ -120,7 +120,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.IntVar(&c.Expect, "expect", 0, "with --join, wait until `N` new nodes have found each other, then create a network from them")
 	f.IntVar(&c.Partitions, "partitions", 0, "number of partitions (shards) if this node creates a new network, from 1 to 64; to add more later, run \"flowcli update network --partitions\" (default 2)")
 	f.IntVar(&c.Replicas, "replicas", 0, "number of replicas of each partition if this node creates a new network: 3, or 5 to tolerate the failure of two servers; to change it later, run \"flowcli update network --replicas\" (default 3)")
-	f.IntVar(&c.CPUs, "cpus", 0, "number of CPUs that this node offers for running functions (default: the machine's CPU count)")
+	f.IntVar(&c.CPUs, "cpus", 0, "number of CPUs that this node offers for running functions (default: the CPUs of the machine or container)")
 	f.Var((*size)(&c.Memory), "memory", "memory to offer to processors that set --memory, such as 16GiB (default: the memory of the machine or container)")
 	f.StringVar(&c.Name, "name", "", "`name` of the node (default: its previous name; a new node uses the host name plus a number)")
 	f.StringVar(&c.Key, "key", "", "gossip encryption `key`: 16, 24 or 32 bytes in base64")

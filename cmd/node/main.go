@@ -37,7 +37,7 @@ func main() {
 			os.Exit(command(os.Args[2:], os.LookupEnv))
 		}
 	}
-	os.Exit(run(os.Args[1:]))
+	os.Exit(reapingOrphans(func() int { return run(os.Args[1:]) }))
 }
 
 func run(args []string) int {

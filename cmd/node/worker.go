@@ -56,7 +56,7 @@ Flags:
 // sharedFlags are the node's flags that an external node has too. A text replaces the flag's help.
 var sharedFlags = [][2]string{
 	{"python", "Python or Node.js `interpreter` that has the app's packages (default: python3 or node in PATH)"},
-	{"cpus", "number of CPUs that this node offers for running functions (default: the container's quota, or the machine's CPU count)"},
+	{"cpus"},
 	{"memory"},
 	{"stop-grace", "at shutdown, wait at most this `duration` for running calls; unfinished calls run again elsewhere (default: no limit)"},
 	{"bind", "`address` to listen on; use 0.0.0.0 for probes from other machines"},

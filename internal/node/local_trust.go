@@ -86,7 +86,10 @@ func (n *Node) sayConsoleLink() {
 		return
 	}
 	host := "127.0.0.1"
-	if ip := net.ParseIP(n.config.Bind); ip != nil && !ip.IsUnspecified() {
+	if ip := net.ParseIP(n.config.Bind); ip.IsUnspecified() { // as in a container, whose host could not use the link
+		n.self.Printf("console at %s/ui/ (`flowcli ui` prints a link that logs you in)", n.url())
+		return
+	} else if ip != nil {
 		host = n.config.Bind
 	}
 	if code, err := n.api.Guard().LocalCode(); err == nil {

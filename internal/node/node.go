@@ -226,6 +226,9 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.url(), n.info.GetPeerAddress(), n.info.GetGossipAddress(), n.place.Path)
 	n.openLibrary()
 
+	if n.config.ChoseAddress() {
+		n.tasks.Go(n.restartAtNewAddress)
+	}
 	if err := n.enterNetwork(); err == nil {
 		n.sayConsoleLink()
 		n.live()
@@ -245,6 +248,13 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		err = errors.Join(cause, err)
 	}
 	return err
+}
+
+// restartAtNewAddress restarts the server if its machine's address changes.
+func (n *Node) restartAtNewAddress() {
+	if err := shutdown.AwaitAddressChange(n.stopping, n.config.AwaitNewAddress, n.log); err != nil {
+		n.fail(err)
+	}
 }
 
 // open takes hold of everything that the node needs, in the order in which one

@@ -137,7 +137,7 @@ func (f *forking) launch(ctx context.Context) (*bufio.Reader, error) {
 		f.failedImport = t.failure
 		return nil, errors.New(t.failure.Reason)
 	case t.hazard != "":
-		f.launcher.mu.Lock() // for ReapOrphans
+		f.launcher.mu.Lock() // as for every other start of a watchdog
 		err := f.startWatchdog(f.ownEnv, &f.pipes)
 		f.launcher.mu.Unlock()
 		if err != nil {

@@ -61,6 +61,7 @@ type Config struct {
 type Launcher struct {
 	config Config
 	runner string // directory of the runners' files
+	oom    cgroups.OOMKills
 
 	mu       sync.Mutex
 	closed   bool
@@ -97,6 +98,7 @@ func New(config Config) (*Launcher, error) {
 		return nil, fmt.Errorf("cannot create worker launcher: %w", err)
 	}
 	l := &Launcher{config: config, running: map[*Process]struct{}{}, loops: map[string]*loops{}}
+	l.oom.Container = cgroups.OwnContainer()
 	if err := l.endEarlierRun(); err != nil {
 		return nil, err
 	}

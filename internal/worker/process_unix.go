@@ -50,6 +50,7 @@ type Process struct {
 	apart    *isolation.Apart // nil: it runs as the node does
 	leave    func()           // gives up what it has of the node's users
 	groups   *cgroups.Groups  // nil: nothing bounds it, but its engine if it runs in a container
+	oomKills int64            // in the node's container, before the worker started
 	watchdog *exec.Cmd        // nil if the worker was forked
 	control  *net.UnixConn    // the lifeline: its end tells the watchdog to end everything
 	pipe     *requests
@@ -204,8 +205,23 @@ func (p *Process) run(guard func()) {
 	}
 	p.launcher.forget(p)
 	p.log.Debug("worker exited", "reason", p.EndReason(), "excess", excess)
-	p.events(Exited{Reason: p.EndReason(), Excess: excess, Tail: tail, Log: log, Loaded: loaded, Unfinished: unfinished})
+	p.events(Exited{Reason: p.exitReason(), Excess: excess, Tail: tail, Log: log, Loaded: loaded, Unfinished: unfinished})
 	close(p.ended)
+}
+
+// exitReason adds the cause if the kernel killed the worker for lack of memory. That remains a crash,
+// because the kernel may have chosen a worker that is within its own limits.
+func (p *Process) exitReason() string {
+	reason := p.EndReason()
+	if p.contained || reason != watchdog.ReportKilled || p.groups.Limits().Memory > 0 {
+		return reason
+	}
+	cause := p.launcher.oom.Explain(p.oomKills)
+	if cause == "" {
+		return reason
+	}
+	p.log.Warn("the kernel killed a worker", "event", "out_of_memory", "reason", cause)
+	return reason + ", because " + cause
 }
 
 func (p *Process) removeDir() {

@@ -62,7 +62,7 @@ func (l *Launcher) newProcess(env messages.Environment, debug *debugLink, events
 		return nil, startError(env, err)
 	}
 	if !p.contained {
-		p.groups = l.config.Groups
+		p.groups, p.oomKills = l.config.Groups, l.oom.Count()
 	}
 	p.events, p.echo = p.explain(events), l.newEcho(env)
 	p.OnSaid = p.echo.running

@@ -73,6 +73,9 @@ type podSpec struct {
 			Name string
 			Path string `yaml:"mountPath"`
 		} `yaml:"volumeMounts"`
+		SecurityContext struct {
+			ReadOnlyRoot bool `yaml:"readOnlyRootFilesystem"`
+		} `yaml:"securityContext"`
 	}
 	Volumes []struct {
 		Name   string

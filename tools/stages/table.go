@@ -15,7 +15,7 @@ const (
 	releasedData = `/Test(ReleasedData|DataOfARelease)`
 	withBrokers  = `/TestReal[A-Z]`
 	// These mount small disks, or check what a node does differently as root.
-	asRoot = `FullDisk|UnusableDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
+	asRoot = `FullDisk|UnusableDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode|InContainers`
 	// These test large inputs or many cases, and take several times as long with the race detector.
 	// The stages unit and unit-rest always run them, and the stage race only in `make long`.
 	slowUnderRace = `^Test(RandomStatementsMatchOrdinaryTables|RandomDocumentsRoundTrip|ExportAndImportGiveEqualActors|` +
@@ -189,7 +189,7 @@ var stages = []stage{
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
 		files: `"$1"`,
 		each:  `echo ./internal/worker ./internal/worker/cgroups ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
-	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
+	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall or in containers", after: []string{"e2e-build"},
 		files: e2eFile,
 		each:  matching(e2eTests, asRoot), script: needRoot + e2eTest},
 

@@ -193,7 +193,7 @@ func (g *Guard) serveKnown(next http.Handler, w http.ResponseWriter, r *http.Req
 			c = g.withoutToken(p, r)
 		}
 	case name == workerToken:
-		c.local, c.forwarded = g.isOwnConnection(r), forwardedWorker(r)
+		c.local, c.forwarded = g.isOwnConnection(r, true), forwardedWorker(r)
 		if c.forwarded != nil && g.processor(c.forwarded.processor) == nil {
 			g.catchUp(r.Context()) // the worker node may have a newer view than this server
 		}

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -16,6 +17,8 @@ type origin struct {
 	conn net.Conn
 	once sync.Once
 	own  bool
+	// masqueraded is set instead of own if only the port of the connection leads to the node's OS user.
+	masqueraded bool
 
 	lookup  sync.Once
 	process process // at the other end; see outdatedPrograms
@@ -33,13 +36,25 @@ func (o *origin) isOwn() bool {
 	o.once.Do(func() {
 		local, _ := o.conn.LocalAddr().(*net.TCPAddr)
 		remote, _ := o.conn.RemoteAddr().(*net.TCPAddr)
-		if local == nil || remote == nil || !remote.IP.IsLoopback() && !remote.IP.Equal(local.IP) {
-			return // it is remote, because a local connection has the same address at both ends
+		switch {
+		case local == nil || remote == nil:
+		case remote.IP.IsLoopback() || remote.IP.Equal(local.IP): // a local connection has the same address at both ends
+			o.own = isNodeUser(remote, local)
+		case isMachineAddress(remote.IP): // unless it goes to a bridge that a container engine masquerades
+			o.masqueraded = isNodeUser(&net.TCPAddr{IP: local.IP, Port: remote.Port}, local)
 		}
-		uid, ok := userOf(remote, local)
-		o.own = ok && int(uid) == os.Getuid() && uid != unmapped
 	})
 	return o.own
+}
+
+func isNodeUser(from, to *net.TCPAddr) bool {
+	uid, ok := userOf(from, to)
+	return ok && int(uid) == os.Getuid() && uid != unmapped
+}
+
+func isMachineAddress(ip net.IP) bool {
+	own, _ := net.InterfaceAddrs() // on error, the connection counts as remote
+	return slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) })
 }
 
 // unmapped is the uid that Linux reports for all users that a user namespace has no number for.
@@ -51,7 +66,8 @@ var forwarded = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-
 // isLocalUser reports whether a request comes from the node's OS user, who can read all of the node's
 // data and so needs no login.
 func (g *Guard) isLocalUser(p *policy, r *http.Request) bool {
-	return g.isOwnConnection(r) && (g.config.Local == nil || g.hasLocalSecret(r.Header) || g.predatesLocalSecret(p))
+	hasSecret := g.hasLocalSecret(r.Header)
+	return g.isOwnConnection(r, hasSecret) && (g.config.Local == nil || hasSecret || g.predatesLocalSecret(p))
 }
 
 // predatesLocalSecret reports whether the network's programs may have started before the secret existed.
@@ -61,8 +77,9 @@ func (g *Guard) predatesLocalSecret(p *policy) bool {
 }
 
 // isOwnConnection reports whether a program of the node's OS user has sent a request. That program may
-// be a tunnel.
-func (g *Guard) isOwnConnection(r *http.Request) bool {
+// be a tunnel. Another user could reuse its port on another address, so a masqueraded connection counts
+// only if the request also depends on a secret of that user.
+func (g *Guard) isOwnConnection(r *http.Request, withSecret bool) bool {
 	if g.config.Founder == "" {
 		return false
 	}
@@ -79,5 +96,5 @@ func (g *Guard) isOwnConnection(r *http.Request) bool {
 		}
 	}
 	o, _ := r.Context().Value(originKey{}).(*origin)
-	return o != nil && o.isOwn()
+	return o != nil && (o.isOwn() || withSecret && o.masqueraded)
 }

@@ -80,7 +80,7 @@ func (g *Guard) withoutToken(p *policy, r *http.Request) *caller {
 	if g.isLocalUser(p, r) {
 		return &caller{}
 	}
-	if g.config.Local != nil && !isPublic(r.URL.Path) && g.isOwnConnection(r) {
+	if g.config.Local != nil && !isPublic(r.URL.Path) && g.isOwnConnection(r, false) {
 		g.config.Local.Relist()
 	}
 	if localTokenOf(r.Header) != "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// unservedQueues collects the runnable calls of external processors by queue.
+// unservedQueues collects the runnable calls of processors by queue.
 type unservedQueues map[processorQueue]*messages.UnservedQueue
 
 type processorQueue struct{ processor, queue string }
@@ -34,7 +34,7 @@ func (u unservedQueues) report(view kv.View, now int64) (all []*messages.Unserve
 			continue
 		}
 		processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, key.processor)
-		v, vacant := external.VacancyOf(view, processor, key.queue)
+		v, vacant := model.VacancyOf(view, processor, key.queue)
 		if q.Processor, q.Wait, q.LostNode = processor.GetName(), min(q.Wait, now-v.Since), v.LostNode; vacant && q.Wait > backlogWait {
 			all = append(all, q)
 		}

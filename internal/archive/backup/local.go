@@ -45,7 +45,7 @@ func (c *replicaSnapshot) catchUp(ctx context.Context) (err error) {
 	if c.to, err = c.readIndex(ctx, c.replica.ID()); err != nil {
 		return err
 	}
-	return c.replica.WaitApplied(ctx, c.to)
+	return c.replica.CatchUp(ctx, c.to)
 }
 
 func (c *replicaSnapshot) Entries(ctx context.Context, take func(raftstore.Entry) error) error {

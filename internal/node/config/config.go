@@ -26,6 +26,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/accounts"
 	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/internal/worker/cgroups"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -51,7 +52,7 @@ type Config struct {
 	Partitions      int
 	Replicas        int           // of each partition, if this node bootstraps the network; 0 selects the default
 	Expect          int           // with Join: found a network only when this many are there; 0: never
-	CPUs            int           // slots it offers; 0: as many as the machine has
+	CPUs            int           // slots it offers; 0: as many as the machine or its container has
 	Memory          int64         // bytes it offers to workers; 0: what the machine or its container has
 	Name            string        // default: the host's name, numbered when several run there
 	Key             string        // gossip encryption: 16, 24 or 32 bytes in base64
@@ -115,6 +116,8 @@ type Config struct {
 	TokenValue string
 	// LocalSecret is the file from which a worker node without --join-token derives its token.
 	LocalSecret string
+
+	choice *addressChoice // nil unless the node chose Advertise from the machine's addresses
 }
 
 const (
@@ -128,12 +131,7 @@ const maxCPUs = 4096
 // WithDefaults fills in what was left out, and checks the rest.
 func (c Config) WithDefaults() (Config, error) {
 	c.Bind, c.Advertise = strings.Trim(c.Bind, "[]"), strings.Trim(c.Advertise, "[]") // [::1], as in a URL
-	if c.Bind == "" {
-		c.Bind = c.defaultBind(routedFrom)
-	}
-	if c.Advertise == "" {
-		c.Advertise = advertisedAddress(c.Bind, net.InterfaceAddrs)
-	}
+	c.chooseAddresses(net.InterfaceAddrs, routedFrom)
 	if err := c.validateRole(); err != nil {
 		return c, err
 	}
@@ -147,7 +145,7 @@ func (c Config) WithDefaults() (Config, error) {
 		c.Grace = workerGrace
 	}
 	if c.CPUs == 0 {
-		c.CPUs = runtime.NumCPU()
+		c.CPUs = cgroups.OwnContainer().CPUs(runtime.NumCPU())
 	}
 	if c.Partitions == 0 {
 		c.Partitions = defaultPartitions
@@ -180,7 +178,7 @@ func (c Config) WithDefaults() (Config, error) {
 func (c Config) validate() error {
 	switch {
 	case c.CPUs < 0 || c.CPUs > maxCPUs:
-		return fmt.Errorf("--cpus %d: must be 1 to %d, or 0 for the machine's CPU count", c.CPUs, maxCPUs)
+		return fmt.Errorf("--cpus %d: must be 1 to %d, or 0 for the CPUs of the machine or container", c.CPUs, maxCPUs)
 	case c.MetricsSockets < 0:
 		return fmt.Errorf("--metrics-sockets %d: must not be negative", c.MetricsSockets)
 	case c.Port < 0 || c.Port > 65533:

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/worker/cgroups"
 )
 
 func TestZeroConfigWorks(t *testing.T) {
@@ -12,7 +14,7 @@ func TestZeroConfigWorks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Bind != "127.0.0.1" || c.Advertise != c.Bind || c.CPUs != runtime.NumCPU() || c.LogStore != "wal" || c.Logger == nil || c.Announce != os.Stdout ||
+	if c.Bind != "127.0.0.1" || c.Advertise != c.Bind || c.CPUs != cgroups.OwnContainer().CPUs(runtime.NumCPU()) || c.LogStore != "wal" || c.Logger == nil || c.Announce != os.Stdout ||
 		len(c.Watchdog) != 2 || c.Watchdog[1] != "watchdog" {
 		t.Errorf("got %+v", c)
 	}

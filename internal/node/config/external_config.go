@@ -7,11 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -51,7 +49,6 @@ func (c Config) AsExternal(ctx context.Context, o ExternalOptions) (_ Config, cl
 		return c, nil, fmt.Errorf("TMPDIR: %w; set TMPDIR to a writable directory, or mount a volume at %s", err, os.TempDir())
 	}
 	c.Role, c.Isolation, c.Data = messages.RoleWorker, pools.IsolationNone, cmp.Or(c.Data, filepath.Join(dir, "data"))
-	c.CPUs = cmp.Or(c.CPUs, cpuQuota(os.DirFS("/"), runtime.NumCPU()))
 	if err := worker.HideProcess(); err != nil {
 		c.Logger.Warn("cannot hide the node's token from its functions", "error", err)
 	}
@@ -157,26 +154,4 @@ func (c *Config) findApp(ctx context.Context, o ExternalOptions) error {
 	app.Commit, app.AppOptions, app.Concurrency = e.Version, o.AppOptions, cmp.Or(o.Concurrency, app.Concurrency)
 	c.External, c.Installed = e, &Installation{Environment: app.Environment, InEdition: app.InEdition, Arguments: o.Arguments, MaxCalls: int64(o.MaxCalls)}
 	return nil
-}
-
-// cpuQuota returns the CPUs that the process's cgroups allow, rounded up, and at most the machine's.
-// See cpu.max in https://docs.kernel.org/admin-guide/cgroup-v2.html.
-func cpuQuota(root fs.FS, machine int) int {
-	read := func(path ...string) string {
-		text, _ := fs.ReadFile(root, filepath.Join(path...)) // a missing file sets no limit
-		return strings.TrimSpace(string(text))
-	}
-	const cgroups = "sys/fs/cgroup"
-	limits := []string{read(cgroups, "cpu.max"), read(cgroups, "cpu/cpu.cfs_quota_us") + " " + read(cgroups, "cpu/cpu.cfs_period_us")}
-	_, group, _ := strings.Cut(read("proc/self/cgroup"), "0::")
-	for group = filepath.Join("/", group); group != "/"; group = filepath.Dir(group) {
-		limits = append(limits, read(cgroups, group, "cpu.max"))
-	}
-	for _, limit := range limits {
-		var quota, period int
-		if _, err := fmt.Sscan(limit, &quota, &period); err == nil && quota > 0 && period > 0 {
-			machine = min(machine, (quota+period-1)/period)
-		}
-	}
-	return machine
 }

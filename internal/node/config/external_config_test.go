@@ -8,28 +8,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/fstest"
 
 	"github.com/elasticcode/flow/messages"
 )
-
-func TestCPUsDefaultToTheQuota(t *testing.T) {
-	for want, files := range map[int]map[string]string{
-		8: {"cpu.max": "max 100000", "cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"},
-		7: {"cpu.max": "0 100000", "slice/cpu.max": "100000 0", "slice/unit/cpu.max": "700000 100000"},
-		1: {"cpu.max": "25000 100000\n"},
-		2: {"cpu/cpu.cfs_quota_us": "150000\n", "cpu/cpu.cfs_period_us": "100000\n"},
-		3: {"slice/cpu.max": "300000 100000", "slice/unit/cpu.max": "1600000 100000"},
-	} {
-		root := fstest.MapFS{"proc/self/cgroup": {Data: []byte("0::/slice/unit\n")}}
-		for name, text := range files {
-			root["sys/fs/cgroup/"+name] = &fstest.MapFile{Data: []byte(text)}
-		}
-		if got := cpuQuota(root, 8); got != want {
-			t.Errorf("%v: got %d, want %d", files, got, want)
-		}
-	}
-}
 
 func TestExternalNodeNamesTheMissingSetting(t *testing.T) {
 	token := strings.Repeat("t", messages.MinJoinToken)

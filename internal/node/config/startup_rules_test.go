@@ -60,7 +60,7 @@ func TestExternalNodesAndLibrariesFindTheirServers(t *testing.T) {
 			if err == nil {
 				text = fmt.Sprintf("join %v, advertise %s, own runtime %t", got.Join, got.Advertise, strings.HasPrefix(got.Runtime, os.TempDir()))
 				_, err = os.Stat(filepath.Join(filepath.Dir(got.Data), lockedMarker))
-				if err != nil || !got.IsWorker() || got.IsEmbedded() || got.CPUs == 0 || got.Isolation != pools.IsolationNone || got.External.Version != got.Installed.Environment.Commit {
+				if err != nil || !got.IsWorker() || got.IsEmbedded() || got.Isolation != pools.IsolationNone || got.External.Version != got.Installed.Environment.Commit {
 					t.Errorf("%s: got %+v, %v", c.want, got, err)
 				}
 				cleanup()

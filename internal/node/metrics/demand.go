@@ -7,7 +7,6 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/demand"
-	"github.com/elasticcode/flow/internal/state/model/external"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
@@ -25,7 +24,7 @@ func newDemandFigures(n *ServerParts) *demandFigures {
 		node:     n,
 		calls:    gaugeOf("flow_processor_calls", "Calls of a processor that are running, or runnable (waiting only for a slot). Reported by the leader of each shard.", "processor", "state"),
 		oldest:   gaugeOf("flow_processor_oldest_runnable_seconds", "Longest wait of a runnable call that is next in its socket. Reported by the leader of each shard.", "processor"),
-		unserved: gaugeOf("flow_unserved_calls", "Runnable calls for which no external node is ready. Reported by the meta group's leader.", "processor", "queue"),
+		unserved: gaugeOf("flow_unserved_calls", "Runnable calls for which no node is ready. Reported by the meta group's leader.", "processor", "queue"),
 		slots:    gaugeOf("flow_processor_slots", "Slots that a processor wants, and slots that are placed for it. Reported by the meta group's leader.", "processor", "kind"),
 		demand:   gaugeOf("flow_scheduler_demand", "Resources that a scheduler's processors need. Reported by the meta group's leader, and absent while the value is unknown.", "scheduler", "resource"),
 		capacity: gaugeOf("flow_scheduler_capacity", "Resources that a scheduler's nodes offer. Reported by the meta group's leader.", "scheduler", "resource"),
@@ -83,7 +82,7 @@ func (f *demandFigures) ofController(to scrape) {
 	}
 }
 
-// ofUnserved exports the calls of a processor that have no external node, by Celery queue if it has any.
+// ofUnserved exports the calls of a processor that have no node, by Celery queue if it has any.
 // A series is 0 while its calls are served, so that it exists before an alert needs it.
 func (f *demandFigures) ofUnserved(to scrape, p *messages.ProcessorDemand) {
 	put := func(queue string, runnable float64, noNode bool) {
@@ -103,7 +102,7 @@ func (f *demandFigures) ofUnserved(to scrape, p *messages.ProcessorDemand) {
 func (f *demandFigures) isVacant(processor string) bool {
 	vacant, _ := replica.Read(f.node.Model, func(view kv.View) bool { // a replica that cannot be read reports nothing
 		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, processor)
-		_, vacant := external.VacancyOf(view, o, "")
+		_, vacant := model.VacancyOf(view, o, "")
 		return vacant
 	})
 	return vacant

@@ -61,7 +61,7 @@ func TestLeaderExportsSharedLimitsAndUnservedCalls(t *testing.T) {
 	wantSeries(t, handler, "flow_limit_", `calls{limit="db",processor="p",state="running"} 1`, `calls{limit="db",processor="p",state="waiting"} 2`,
 		`concurrency{limit="db",processor="p"} 1`, `paused{limit="db",processor="p"} 1`)
 
-	// Calls are unserved only without an external node.
+	// Calls are unserved only without a node.
 	s.Do(messages.Meta, &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: "vacant", Kind: messages.Kind_KIND_PROCESSOR,
 		Spec: &messages.Object_Processor{Processor: &messages.Processor{External: true}}}})
 	f := newDemandFigures(&ServerParts{Model: s.Model})

@@ -70,12 +70,13 @@ func (m *Model) View(_ context.Context, f func(view kv.View, applied uint64) err
 	return r.View(f)
 }
 
+// WaitApplied waits for a committed index. It fails if the replica makes no progress.
 func (m *Model) WaitApplied(ctx context.Context, index uint64) error {
 	r, err := m.Replica()
 	if err != nil {
 		return err
 	}
-	return r.WaitApplied(ctx, index)
+	return r.CatchUp(ctx, index)
 }
 
 // Read reads the model as this node has it.

@@ -31,10 +31,6 @@ func openInstalled(c config.Config, p *host.Place, groups *cgroups.Groups, logge
 	if err != nil {
 		return Runtime{}, err
 	}
-	stopReaping := func() {}
-	if os.Getpid() == 1 {
-		stopReaping = launcher.ReapOrphans()
-	}
 	start := starter(c, launcher)
 	workers := newWorkers(func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
 		started, err := start(ctx, env, events)
@@ -45,10 +41,7 @@ func openInstalled(c config.Config, p *host.Place, groups *cgroups.Groups, logge
 	})
 	workers.logger, workers.AnnounceShutdown, workers.ownProgram = logger, launcher.AnnounceShutdown, c.External.App == messages.AppGo
 	workers.templates = launcher
-	return Runtime{Source: installedSource{c.Installed}, Workers: workers, SecretFor: func([]*messages.Repository, string) string { return "" }, Close: func() error {
-		defer stopReaping()
-		return launcher.Close()
-	}}, nil
+	return Runtime{Source: installedSource{c.Installed}, Workers: workers, SecretFor: func([]*messages.Repository, string) string { return "" }, Close: launcher.Close}, nil
 }
 
 // maskedPrinter returns a function that prints a worker's output without its processor's secrets.

@@ -53,8 +53,12 @@ func isolatesWithoutRoot(c config.Config, p *host.Place, log *slog.Logger) strin
 		return pools.IsolationUnable
 	}
 	if err := newSpace(c, p).CanHide(p.Path); err != nil {
-		log.Warn("no isolation: functions can read the node's files, including the network secret", "error", err,
-			"fix", "allow user namespaces and restart the node; if you trust all code, start it with --isolation none")
+		const fix = "allow user namespaces and restart the node; if you trust all code, start it with --isolation none"
+		if c.IsWorker() {
+			log.Warn("no isolation: functions can read the node's files, including its join token", "error", err, "fix", fix)
+		} else if c.Role != messages.RoleServer {
+			log.Warn("no isolation: functions can read the node's files, including the network secret", "error", err, "fix", fix)
+		}
 		return pools.IsolationUnable
 	}
 	return pools.IsolationSpace

@@ -97,7 +97,23 @@ func Run(ctx context.Context, settings config.Config, level uint32) (err error) 
 	defer func() { stopFollowing(); checking.Wait() }()
 	rejected := make(chan error, 1)
 	go func() { rejected <- w.follow(following) }()
+	moved := make(chan error, 1)
+	if settings.ChoseAddress() {
+		watching, stopWatching := context.WithCancel(ctx)
+		defer stopWatching()
+		checking.Go(func() {
+			if err := shutdown.AwaitAddressChange(watching, settings.AwaitNewAddress, w.log); err != nil {
+				moved <- err
+			}
+		})
+	}
 	select {
+	case err = <-moved:
+		stopFollowing()
+		w.agent.Stop(following) // the servers cannot reach this node, so its calls run again elsewhere
+		<-rejected
+		w.announceLeave(ctx, true) // it returns as another node, which may need the same name
+		return err
 	case err = <-rejected:
 		stopFollowing()
 		w.agent.Stop(following) // the servers accept no outcome any more, so the calls get no grace

@@ -87,7 +87,7 @@ func (b Bounds) refused(err error) error {
 
 // trees finds the hierarchies for workers' groups from the node's cgroup and mount lists in /proc.
 func (b Bounds) trees(own, mounts string) ([]tree, error) {
-	dir := groupOf("", own, mounts)
+	dir, _ := groupOf("", own, mounts)
 	offered, _ := os.ReadFile(filepath.Join(dir, "cgroup.controllers")) // missing without cgroup v2
 	var wanted []string
 	bounds := map[string]string{}
@@ -108,7 +108,7 @@ func (b Bounds) trees(own, mounts string) ([]tree, error) {
 	}
 	var all []tree
 	for _, controller := range wanted {
-		dir := groupOf(controller, own, mounts)
+		dir, _ := groupOf(controller, own, mounts)
 		if dir == "" {
 			return nil, fmt.Errorf("cgroup controller %q is not available; enable it on this machine", controller)
 		}
@@ -138,41 +138,6 @@ func divide(dir string, controllers []string) (tree, error) {
 		return t, fmt.Errorf("the node needs a cgroup of its own, but shares its cgroup %s with other processes", dir)
 	}
 	return t, err
-}
-
-// groupOf returns the directory of this process's cgroup for a controller, or in the unified
-// hierarchy. It returns "" if none is visible.
-func groupOf(controller, own, mounts string) string {
-	path := ""
-	for line := range strings.Lines(own) { // 8:pids:/some/group, and 0::/some/group
-		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
-		if len(fields) == 3 && slices.Contains(strings.Split(fields[1], ","), controller) {
-			path = fields[2]
-		}
-	}
-	for line := range strings.Lines(mounts) { // 40 32 0:37 ROOT POINT rw,relatime shared:1 - cgroup cgroup rw,pids
-		mount, system, _ := strings.Cut(line, " - ")
-		fields, kind := strings.Fields(mount), strings.Fields(system)
-		if len(fields) < 5 || len(kind) < 3 {
-			continue
-		}
-		switch kind[0] {
-		case "cgroup2":
-			if controller != "" {
-				continue
-			}
-		case "cgroup":
-			if controller == "" || !slices.Contains(strings.Split(kind[2], ","), controller) {
-				continue
-			}
-		default:
-			continue
-		}
-		if below, err := filepath.Rel(fields[3], path); path != "" && err == nil && filepath.IsLocal(below) {
-			return filepath.Join(fields[4], below)
-		}
-	}
-	return ""
 }
 
 // Builds returns the encoded paths of the group for all isolated builds. They share the limits of
@@ -303,16 +268,11 @@ func (g *Groups) Refused(name string) int64 { return g.count(name, "max", "pids.
 
 // count sums a counter over a group's files with "NAME NUMBER" lines. Each hierarchy has some of
 // the files.
-func (g *Groups) count(name, counter string, files ...string) (sum int64) {
+func (g *Groups) count(name, event string, files ...string) (sum int64) {
 	for _, t := range g.trees {
 		for _, file := range files {
 			text, _ := os.ReadFile(filepath.Join(t.dir, name, file)) // a missing file counts as 0
-			for line := range strings.Lines(string(text)) {
-				if value, ok := strings.CutPrefix(strings.TrimSpace(line), counter+" "); ok {
-					n, _ := strconv.ParseInt(value, 10, 64)
-					sum += n
-				}
-			}
+			sum += counter(string(text), event)
 		}
 	}
 	return sum

@@ -65,7 +65,7 @@ func TestGroupsAreFound(t *testing.T) {
 		{"memory", many, "36 32 0:33 / /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n", "/sys/fs/cgroup/memory/a:b/c"},
 		{"cpu", many, "36 32 0:33 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu,cpuacct\n", "/sys/fs/cgroup/cpu"},
 	} {
-		if got := groupOf(c.controller, c.own, c.mounts); got != c.want {
+		if got, _ := groupOf(c.controller, c.own, c.mounts); got != c.want {
 			t.Errorf("controller %q in %q: %q, want %q", c.controller, c.mounts, got, c.want)
 		}
 	}

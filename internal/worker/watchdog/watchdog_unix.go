@@ -250,6 +250,9 @@ func reap(pid int, ended chan<- syscall.WaitStatus, none chan<- struct{}) {
 	}
 }
 
+// ReportKilled is the report of a program that got SIGKILL.
+const ReportKilled = "killed by signal 9 (SIGKILL)"
+
 func describe(status syscall.WaitStatus) string {
 	if status.Signaled() {
 		return fmt.Sprintf("killed by signal %d (%s)", status.Signal(), unix.SignalName(status.Signal()))

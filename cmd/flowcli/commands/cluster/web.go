@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -29,13 +30,20 @@ your default browser, or in the program that the environment variable BROWSER na
 The address contains a one-time login code. For the user that runs the node, that code
 works only in a browser of the same user and machine. If you have logged in, the address
 is printed but not opened, because other users of the machine could read the code from
-the browser's command line.`,
+the browser's command line.
+
+If the node listens on an address other than loopback, its user gets an https:// address
+that works on any machine. That creates an admin account, as "flowcli token" does.`,
 		Example: "flowcli ui\nflowcli ui --no-browser",
 		Args:    command.NoArguments,
 	}
 	noBrowser := cmd.Flags().Bool("no-browser", false, "only print the address")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		url, private, err := servedURL(c, cmd, true)
+		address, page, err := servedURL(c, cmd, true)
+		if err != nil {
+			return err
+		}
+		url, local, err := loginLinks(cmd.Context(), c, address, page)
 		if err != nil {
 			return err
 		}
@@ -45,8 +53,8 @@ the browser's command line.`,
 		if _, err := fmt.Fprintln(c.Out, url); err != nil {
 			return err
 		}
-		if !*noBrowser && cli.IsTerminal(c.Out) && !private {
-			if err := c.OpenURL(url); err != nil {
+		if !*noBrowser && cli.IsTerminal(c.Out) && local != "" {
+			if err := c.OpenURL(local); err != nil {
 				c.Notef("could not open a browser: %v", err)
 			}
 		}
@@ -57,7 +65,7 @@ the browser's command line.`,
 
 // pagesClient returns an HTTP client that trusts the CA saved by login.
 func pagesClient(c *cli.CLI, address string) *http.Client {
-	kept, _, _ := credentials.Find(c.Getenv, []string{address}) // withLogin reports any error
+	kept, _, _ := credentials.Find(c.Getenv, []string{address}) // loginLinks reports any error
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(kept.Authority)) {
 		return http.DefaultClient
@@ -65,20 +73,45 @@ func pagesClient(c *cli.CLI, address string) *http.Client {
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, DisableKeepAlives: true}}
 }
 
-// withLogin adds the fragment that logs a browser in as the current user, if there is one. private
-// reports whether other users of this machine could use the link.
-func withLogin(ctx context.Context, c *cli.CLI, address, url string) (link string, private bool, err error) {
+// loginLinks adds the fragment that logs a browser in as the current user, if there is one. It returns a
+// link to print, and a link to open on this machine. The latter is empty if other users could use it.
+func loginLinks(ctx context.Context, c *cli.CLI, address, page string) (printed, opened string, err error) {
 	c.API = address
 	code, err := c.LoginCode(ctx, address)
 	if code == nil || err != nil {
-		return url, false, err
+		return page, page, err
 	}
-	life := "one hour"
-	if private = code.Id != ""; private { // the code of local trust has no stored token
-		life = "one minute"
+	life := "one minute"
+	if isLocalTrust := code.Id == ""; isLocalTrust { // its code has no stored token
+		opened = page + "#code=" + code.Token
+		if remote := remoteCode(ctx, c, address, code.User); remote != nil {
+			code, page = remote, "https://"+credentials.Host(address)+"/ui/"
+		} else {
+			life = "one hour"
+		}
 	}
 	c.Notef("this link logs a browser in as %s; it works once and expires in %s", code.User, life)
-	return url + "#code=" + code.Token, private, nil
+	return page + "#code=" + code.Token, opened, nil
+}
+
+// remoteCodeTime limits the wait for a stored token, which needs a quorum.
+const remoteCodeTime = 5 * time.Second
+
+// remoteCode returns a code with which the node's user logs in from another machine, or from the host of
+// the node's container. It returns nil if the address is on loopback, or the network cannot store a token.
+func remoteCode(ctx context.Context, c *cli.CLI, address, user string) *messages.Credential {
+	host, _, _ := net.SplitHostPort(credentials.Host(address))
+	if ip := net.ParseIP(host); !ip.IsGlobalUnicast() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, remoteCodeTime)
+	defer cancel()
+	code, err := c.LoginCodeFor(ctx, address, user)
+	if err != nil {
+		c.Notef("the link works only on this machine: %v", err)
+		return nil
+	}
+	return code
 }
 
 // servedTime bounds how long a node may take to say what it serves.
@@ -92,7 +125,10 @@ func NewServed(c *cli.CLI, name, short string) *cobra.Command {
 			if slices.Contains(args, "--help") || slices.Contains(args, "-h") {
 				return cmd.Help()
 			}
-			url, _, err := servedURL(c, cmd, name == "web")
+			address, url, err := servedURL(c, cmd, name == "web")
+			if err == nil && name == "web" {
+				url, _, err = loginLinks(cmd.Context(), c, address, url)
+			}
 			if err == nil {
 				_, err = fmt.Fprintln(c.Out, url)
 			}
@@ -101,11 +137,11 @@ func NewServed(c *cli.CLI, name, short string) *cobra.Command {
 	}
 }
 
-// servedURL returns the address of the first node that responds: of its web UI, or else of its API.
-func servedURL(c *cli.CLI, cmd *cobra.Command, web bool) (link string, private bool, err error) {
+// servedURL returns the address of the first node that responds, and the URL of its web UI or its API.
+func servedURL(c *cli.CLI, cmd *cobra.Command, web bool) (node, link string, err error) {
 	addresses, err := c.Addresses()
 	if err != nil {
-		return "", false, err
+		return "", "", err
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), servedTime)
 	defer cancel()
@@ -119,7 +155,7 @@ func servedURL(c *cli.CLI, cmd *cobra.Command, web bool) (link string, private b
 		}
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, url+path, nil)
 		if err != nil {
-			return "", false, err
+			return "", "", err
 		}
 		response, err := pagesClient(c, address).Do(r)
 		if err != nil {
@@ -127,12 +163,12 @@ func servedURL(c *cli.CLI, cmd *cobra.Command, web bool) (link string, private b
 		}
 		_ = response.Body.Close()
 		if web && (response.StatusCode != http.StatusOK || !strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")) {
-			return "", false, messages.Errorf(messages.Invalid, cmd.CommandPath(), url, "this node does not serve the web UI").WithHint("to check the node's status, run: flowcli network")
+			return "", "", messages.Errorf(messages.Invalid, cmd.CommandPath(), url, "this node does not serve the web UI").WithHint("to check the node's status, run: flowcli network")
 		}
 		if web {
-			return withLogin(cmd.Context(), c, address, url+path)
+			return address, url + path, nil
 		}
-		return url, false, nil
+		return address, url, nil
 	}
-	return "", false, messages.Errorf(messages.Unavailable, cmd.CommandPath(), strings.Join(addresses, ", "), "no node responded").WithHint("start a node with `flow-node`")
+	return "", "", messages.Errorf(messages.Unavailable, cmd.CommandPath(), strings.Join(addresses, ", "), "no node responded").WithHint("start a node with `flow-node`")
 }

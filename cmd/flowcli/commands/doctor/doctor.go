@@ -117,12 +117,24 @@ func Examine(ctx context.Context, say view.Wording, network *client.Client) ([]F
 	if err != nil {
 		return nil, work, err
 	}
+	took := time.Since(began)
+	var behind error
+	if info.Age > 0 && !isInOutage(info) { // the node has no leader, although the others may have one
+		if _, behind = network.List(ctx, &messages.ListRequest{Kind: messages.Kind_KIND_NETWORK}); behind == nil {
+			if info, err = network.Network(ctx); err != nil { // the client may have moved to another node
+				return nil, work, err
+			}
+		}
+	}
 	findings := examineNetwork(say, info, time.Now())
-	if took := time.Since(began); took > time.Second {
+	if e, ok := errors.AsType[*messages.Error](behind); ok && e.Kind == messages.ErrorKind_UNAVAILABLE {
+		return append(findings, Finding{"node " + info.SeenBy, Fail, e.Reason, e.Hint}), Work{Unreadable: true}, nil
+	}
+	if took > time.Second {
 		findings = append(findings, Finding{"answer", Warn, fmt.Sprintf(say("%s took %s to report the network's status", "%s took %s to tell of the network"), info.SeenBy, took.Round(time.Millisecond)),
 			say("its machine may be overloaded; see flowcli ls nodes", "its machine may have too much to do: flowcli ls nodes")})
 	}
-	if slices.Contains(info.StalledDisks, info.SeenBy) || slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" }) {
+	if isInOutage(info) {
 		return append(findings, examineShardsInOutage(ctx, network, info)...), work, nil // other requests would fail too
 	}
 	usage, _ := network.CheckBlobs(ctx) // the user may lack the permission
@@ -159,6 +171,11 @@ func Examine(ctx context.Context, say view.Wording, network *client.Client) ([]F
 		return append(findings, Finding{"failed calls", Warn, many, say("inspect them with flowcli ls dead, and retry them with flowcli dead redrive", "flowcli ls dead shows why; flowcli dead redrive sends them again")}), work, nil
 	}
 	return append(findings, Finding{"failed calls", OK, say("none", "none is left"), ""}), work, nil
+}
+
+// isInOutage reports whether the node that describes the network knows that it cannot serve requests.
+func isInOutage(info *messages.NetworkInfo) bool {
+	return slices.Contains(info.StalledDisks, info.SeenBy) || slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" })
 }
 
 // hasLocalNode reports whether a node runs on this machine.

@@ -162,9 +162,13 @@ func examineNode(say view.Wording, o *messages.Object) (findings []Finding) {
 // an open network, anyone can read and change everything anyway.
 func examineIsolation(nodes []*messages.Object, closed bool) (findings []Finding) {
 	for _, o := range nodes {
-		if closed && o.GetNode().GetIsolation() == "admins" {
+		if n := o.GetNode(); closed && n.GetIsolation() == "admins" && n.Role != messages.RoleServer {
+			secret := "the network secret"
+			if o.IsWorkerNode() {
+				secret = "its join token"
+			}
 			findings = append(findings, Finding{"isolation", Warn,
-				"functions on " + o.Name + " can read the node's files, including the network secret",
+				"functions on " + o.Name + " can read the node's files, including " + secret,
 				"allow user namespaces there and restart the node; if you trust all code, start it with --isolation none"})
 		}
 	}

@@ -105,4 +105,10 @@ func TestDoctorWarnsWhenFunctionsCanReadTheNetworkSecret(t *testing.T) {
 	if got := problems(examineIsolation(nodes, false)); got != "" {
 		t.Errorf("open network: %q", got)
 	}
+	for role, want := range map[string]string{messages.RoleServer: "", messages.RoleWorker: "isolation look: functions on n-admins can read the node's files, including its join token"} {
+		nodes[0].GetNode().Role = role
+		if got := problems(examineIsolation(nodes, true)); got != want {
+			t.Errorf("role %s: %q", role, got)
+		}
+	}
 }

@@ -76,18 +76,20 @@ type networkStatus struct {
 const maxNamed = 3
 
 func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error) {
+	findings, work, err := Examine(ctx, view.PlainWording, net)
+	if err != nil {
+		return nil, err
+	}
 	info, err := net.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &networkStatus{info: info}
+	s := &networkStatus{info: info, work: work}
 	for _, o := range info.Nodes {
 		if o.Status == "up" && !slices.Contains(info.Unreachable, o.Name) {
 			s.up++
 		}
 	}
-	findings, work, err := Examine(ctx, view.PlainWording, net)
-	s.work = work
 	for _, f := range findings {
 		switch f.State {
 		case Fail:
@@ -96,8 +98,8 @@ func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error)
 			s.warnings++
 		}
 	}
-	if err != nil || view.NetworkProblem(info) != nil {
-		return s, err // the counts would time out
+	if work.Unreadable || view.NetworkProblem(info) != nil {
+		return s, nil // the counts would time out
 	}
 	if !slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return view.IsUnresponsive(info, g) }) {
 		s.running, s.queued = new(int64), new(int64)

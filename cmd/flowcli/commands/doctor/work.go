@@ -20,6 +20,8 @@ type Work struct {
 	Unhealthy []Finding              // sockets that are failing or have a backlog
 	Warnings  []Finding
 	Failures  []Finding
+
+	Unreadable bool // the node is behind the others, so further requests would fail
 }
 
 // examineWork checks the sockets, sinks and sources. It omits what the user may not read.
@@ -67,7 +69,7 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 // examineUnserved reports calls that have no node. A clean stop is only a warning, because an
 // autoscaler may be about to start a node.
 func examineUnserved(q *messages.UnservedQueue) Finding {
-	f := Finding{"processor " + q.Processor, Warn, "", "start a node with flow-node worker, or see flowcli explain processor " + q.Processor}
+	f := Finding{"processor " + q.Processor, Warn, "", "start a node for it, or see flowcli explain processor " + q.Processor}
 	f.Details = fmt.Sprintf("no node for %dm, with %s queued", q.Wait/time.Minute.Microseconds(), view.Counted(q.Queued, "call"))
 	if q.Queue != "" {
 		f.Details = "queue " + q.Queue + " has had " + f.Details

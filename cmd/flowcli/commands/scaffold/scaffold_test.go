@@ -69,7 +69,7 @@ func TestARefusalChangesNothing(t *testing.T) {
 func TestANewProjectIsImportableAndKeepsOtherFiles(t *testing.T) {
 	for dir, module := range map[string]string{"My Shop-2": "my_shop_2", "2go": "my_2go", "email": "email_app", "try": "try_app", "test": "my_test_app", "店": "app"} {
 		got, err := initIn(t, dir, "", files{".gitignore": "mine"})
-		if err != nil || got[module+".py"] == "" || got[".gitignore"] != "mine" {
+		if err != nil || got[module+".py"] == "" || got[".gitignore"] != "mine" || got[".dockerignore"] == "" {
 			t.Errorf("%s: got %q (%v), want the module %s", dir, got, err, module)
 		}
 	}

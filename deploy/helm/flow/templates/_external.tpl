@@ -8,6 +8,7 @@ command: {{ concat $command (.external.args | default list) | toJson }}
 securityContext:
   allowPrivilegeEscalation: false
   capabilities: {drop: [ALL]}
+  readOnlyRootFilesystem: true
   {{- with .external.runAsUser }}
   runAsUser: {{ int . }}
   {{- end }}

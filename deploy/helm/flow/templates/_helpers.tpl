@@ -118,6 +118,23 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false
   capabilities: {drop: [ALL]}
+  readOnlyRootFilesystem: true
+{{- end }}
+
+{{/* The mounts of the folders that the image's programs write to. The argument lists the mounts that take precedence. */}}
+{{- define "flow.writableMounts" -}}
+{{- $taken := list }}
+{{- range . }}{{ $taken = append $taken (clean (.mountPath | default "")) }}{{ end }}
+{{- range $name, $path := dict "flow-tmp" "/tmp" "flow-run" "/run/flow" }}
+{{- if not (has $path $taken) }}
+- {name: {{ $name }}, mountPath: {{ $path }}}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "flow.writableVolumes" -}}
+- {name: flow-tmp, emptyDir: {}}
+- {name: flow-run, emptyDir: {}}
 {{- end }}
 
 {{- define "flow.nodeEnv" -}}

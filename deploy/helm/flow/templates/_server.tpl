@@ -91,6 +91,7 @@ spec:
         {{- if $spread }}
         - {name: zone, mountPath: /etc/flow-zone, readOnly: true}
         {{- end }}
+        {{- include "flow.writableMounts" $values.extraVolumeMounts | indent 8 }}
         {{- include "flow.items" $values.extraVolumeMounts | indent 8 }}
   volumes:
     - name: network
@@ -99,5 +100,6 @@ spec:
     - {name: zone, emptyDir: {}}
     {{- include "flow.scriptVolumes" $root | nindent 4 }}
     {{- end }}
+    {{- include "flow.writableVolumes" . | nindent 4 }}
     {{- include "flow.items" $values.extraVolumes | indent 4 }}
 {{- end }}

@@ -72,6 +72,7 @@ spec:
             {{- else }}
             - {name: data, mountPath: /var/lib/flow}
             - {name: token, mountPath: /etc/flow, readOnly: true}
+            {{- include "flow.writableMounts" $pool.extraVolumeMounts | indent 12 }}
             {{- end }}
             {{- include "flow.items" $pool.extraVolumeMounts | indent 12 }}
       volumes:
@@ -79,6 +80,7 @@ spec:
         {{- if not $pool.external }}
         - name: token
           secret: {secretName: {{ $.Release.Name }}-join-{{ $name }}, defaultMode: 0440}
+        {{- include "flow.writableVolumes" . | nindent 8 }}
         {{- end }}
         {{- include "flow.items" $pool.extraVolumes | indent 8 }}
 {{- end }}

@@ -56,6 +56,8 @@ spec:
           {{- with include "flow.backupCommands" $backup }}{{ . | nindent 10 }}{{ end }}
           flowcli logout
       volumeMounts:
+        - {name: home, mountPath: /var/lib/flow}
+        {{- include "flow.writableMounts" list | indent 8 }}
         - {name: network, mountPath: /etc/flow/network, readOnly: true}
         {{- range $name, $_ := .Values.pools }}
         - {name: join-{{ $name }}, mountPath: /etc/flow/join/{{ $name }}, readOnly: true}
@@ -67,6 +69,8 @@ spec:
         - {name: backup, mountPath: /etc/flow/backup, readOnly: true}
         {{- end }}
   volumes:
+    - {name: home, emptyDir: {}}
+    {{- include "flow.writableVolumes" . | nindent 4 }}
     {{- if and $backup.to $backup.existingSecret }}
     - {name: backup, secret: {secretName: {{ quote $backup.existingSecret }}, defaultMode: 0440}}
     {{- end }}

@@ -52,7 +52,7 @@ func dropDepartures(c Context, processor string) {
 	}
 }
 
-// Vacancy describes a processor or a queue for which no external node is ready.
+// Vacancy describes a processor or a queue for which no node is ready.
 type Vacancy struct {
 	Since    int64  // when its last node went down, or 0 if that is unknown
 	LostNode string // the name of that node, unless it was stopped
