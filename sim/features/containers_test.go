@@ -305,4 +305,10 @@ func TestANodeOnTheBridgeTrustsItsUserButNobodyInContainers(t *testing.T) {
 	h.check("setpriv --reuid 10001 --regid 10001 --clear-groups"+withSecret, "401")
 	h.create("stranger", composeService{})
 	h.check("within stranger"+withSecret+"; true", "400")
+
+	// With an explicit --local-trust, there is no secret that could confirm the user.
+	h.check("kill $! && wait $!; flow-node --bind 172.29.0.1 --port 7460 --data ~/data --local-trust >>~/nodes.log 2>&1 &", "")
+	h.within(soon, "flowcli node invite", "")
+	h.check(request, "401")
+	h.check("flowcli ui", "https://172.29.0.1:7460/ui/#code=...")
 }

@@ -107,7 +107,7 @@ func (c *CLI) Connect() (*client.Client, error) {
 	}
 	c.tokenFrom = kept.From
 	c.Client, err = client.New(client.Options{
-		Addresses: addresses, Discover: c.nobodyAnswers(addresses),
+		Addresses: addresses, Discover: c.nobodyAnswers(addresses), Dial: c.dialerFor(addresses[0]),
 		User: c.Owner(), Getenv: c.Getenv, Authority: c.Authority, Connections: 1, Patience: c.RetryTimeout, Reach: ConnectTimeout,
 	})
 	return c.Client, err

@@ -1,7 +1,11 @@
 package cli
 
 import (
+	"context"
+	"net"
+	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/elasticcode/flow/internal/discovery"
 )
@@ -21,6 +25,27 @@ func (c *CLI) here() ([]string, error) {
 			addresses[0], strings.Join(others, " or --api "))
 	}
 	return addresses, nil
+}
+
+// localDialTimeout limits the time to connect to a node on this machine.
+const localDialTimeout = 2 * time.Second
+
+// dialerFor returns how to connect to an address, or nil for the usual way. It connects from loopback to a
+// node that was found on another address of this machine. If that address is a container engine's bridge, the
+// engine would otherwise masquerade the connection, and the node could not be sure of its user.
+func (c *CLI) dialerFor(address string) func(ctx context.Context, network, address string) (net.Conn, error) {
+	node, err := netip.ParseAddrPort(address)
+	if err != nil || c.API != "" || c.Getenv("FLOW_API") != "" || node.Addr().IsLoopback() || !node.Addr().Is4() {
+		return nil
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		dialer := net.Dialer{Timeout: localDialTimeout, LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
+		if conn, err := dialer.DialContext(ctx, network, address); err == nil {
+			return conn, nil
+		}
+		dialer.LocalAddr = nil // the node may advertise the address of a router
+		return dialer.DialContext(ctx, network, address)
+	}
 }
 
 // liveNodes are this user's nodes on this machine.

@@ -25,12 +25,19 @@ function numberIn(path, label = '') {
   }
 }
 
+/** Reports whether the container uses nine tenths of its memory limit, under either version of cgroups. */
+function isContainerShort(cgroups = '/sys/fs/cgroup') {
+  const limit = numberIn(`${cgroups}/memory.max`);
+  if (limit) return numberIn(`${cgroups}/memory.stat`, 'anon') > 0.9 * limit;
+  const stat = `${cgroups}/memory/memory.stat`;
+  return numberIn(stat, 'total_rss') > 0.9 * numberIn(stat, 'hierarchical_memory_limit');
+}
+
 /** Reports whether the machine, the container or the JavaScript heap is nearly full. */
 function isShort() {
   const heap = require('node:v8').getHeapStatistics();
   if (heap.used_heap_size > 0.75 * heap.heap_size_limit) return true;
-  const limit = numberIn('/sys/fs/cgroup/memory.max');
-  if (limit && numberIn('/sys/fs/cgroup/memory.stat', 'anon') > 0.9 * limit) return true;
+  if (isContainerShort()) return true;
   return numberIn('/proc/meminfo', 'MemAvailable:') < 0.1 * numberIn('/proc/meminfo', 'MemTotal:');
 }
 
@@ -100,4 +107,4 @@ class Evictor {
   }
 }
 
-module.exports = { Evictor, collect };
+module.exports = { Evictor, isContainerShort, collect };

@@ -78,15 +78,20 @@ func pagesClient(c *cli.CLI, address string) *http.Client {
 func loginLinks(ctx context.Context, c *cli.CLI, address, page string) (printed, opened string, err error) {
 	c.API = address
 	code, err := c.LoginCode(ctx, address)
-	if code == nil || err != nil {
-		return page, page, err
+	if err != nil {
+		return "", "", err
 	}
 	life := "one minute"
-	if isLocalTrust := code.Id == ""; isLocalTrust { // its code has no stored token
-		opened = page + "#code=" + code.Token
-		if remote := remoteCode(ctx, c, address, code.User); remote != nil {
+	if isLocalTrust := code.GetId() == ""; isLocalTrust { // it has no stored token, and may need no code
+		if opened = page; code != nil {
+			opened += "#code=" + code.Token
+		}
+		switch remote := remoteCode(ctx, c, address); {
+		case remote != nil:
 			code, page = remote, "https://"+credentials.Host(address)+"/ui/"
-		} else {
+		case code == nil:
+			return page, page, nil
+		default:
 			life = "one hour"
 		}
 	}
@@ -98,15 +103,19 @@ func loginLinks(ctx context.Context, c *cli.CLI, address, page string) (printed,
 const remoteCodeTime = 5 * time.Second
 
 // remoteCode returns a code with which the node's user logs in from another machine, or from the host of
-// the node's container. It returns nil if the address is on loopback, or the network cannot store a token.
-func remoteCode(ctx context.Context, c *cli.CLI, address, user string) *messages.Credential {
+// the node's container. It returns nil on loopback, for other users, and if no token can be stored.
+func remoteCode(ctx context.Context, c *cli.CLI, address string) *messages.Credential {
 	host, _, _ := net.SplitHostPort(credentials.Host(address))
 	if ip := net.ParseIP(host); !ip.IsGlobalUnicast() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, remoteCodeTime)
 	defer cancel()
-	code, err := c.LoginCodeFor(ctx, address, user)
+	who, _ := c.Identity(ctx) // on error, the console asks for a login
+	if !who.GetLocal() || who.Access != "closed" {
+		return nil
+	}
+	code, err := c.LoginCodeFor(ctx, who.User)
 	if err != nil {
 		c.Notef("the link works only on this machine: %v", err)
 		return nil

@@ -27,10 +27,18 @@ def resident() -> int:
     return number_in("/proc/self/statm", position=1) * PAGE
 
 
+def is_container_short(cgroups: str = "/sys/fs/cgroup") -> bool:
+    """Reports whether the container uses nine tenths of its memory limit, under either version of cgroups."""
+    if limit := number_in(f"{cgroups}/memory.max"):
+        return number_in(f"{cgroups}/memory.stat", b"anon") > 0.9 * limit
+    stat = f"{cgroups}/memory/memory.stat"
+    limit = number_in(stat, b"hierarchical_memory_limit")
+    return limit > 0 and number_in(stat, b"total_rss") > 0.9 * limit
+
+
 def is_machine_short() -> bool:
     """Reports whether less than a tenth of the machine's or the container's memory is available."""
-    limit = number_in("/sys/fs/cgroup/memory.max")
-    if limit and number_in("/sys/fs/cgroup/memory.stat", b"anon") > 0.9 * limit:
+    if is_container_short():
         return True
     return 0 < number_in("/proc/meminfo", b"MemAvailable:") < 0.1 * number_in("/proc/meminfo", b"MemTotal:")
 
