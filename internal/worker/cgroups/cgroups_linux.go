@@ -256,7 +256,7 @@ func Of(pid int, b Bounds) *Groups {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
 	g := &Groups{bounds: b}
 	for _, controller := range []string{"", "memory", "pids"} {
-		if dir := groupOf(controller, string(own), string(mounts)); dir != "" {
+		if dir, _ := groupOf(controller, string(own), string(mounts)); dir != "" {
 			g.trees = append(g.trees, tree{dir: dir})
 		}
 	}
