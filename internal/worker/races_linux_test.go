@@ -48,7 +48,7 @@ async def failed_gather(others):
 
 ROUNDS = {
     "bare": lambda: race(event("paid")), "helper": lambda: race(helper()), "nested": lambda: race(nested()), "later": lambda: race(later()),
-    "member": lambda: race(member()), "derived": lambda: first(event("paid")),
+    "member": lambda: race(member()), "derived": lambda: first(helper()),
     "handler": lambda: race(event("paid", reply=lambda value: value)),
 }
 
@@ -98,6 +98,37 @@ async def polls(kind):
     while not (await asyncio.wait([paid], timeout=0))[0]:
         await remind()
     return paid.result()
+
+@durable
+async def resumes(kind):
+    """Keeps racing one task until it has its answer, and then waits for another answer."""
+    paid = start(event("paid") if kind == "bare" else helper())
+    while not paid.done():
+        await race(paid)
+        await remind()
+    return [await paid if kind == "awaited" else paid.result(), await event("paid")]
+
+@durable
+async def checks(kind):
+    paid = start(helper() if kind == "helper" else event("paid", timeout=20 if kind == "timeout" else None))
+    await race(asyncio.shield(paid) if kind == "shield" else paid)
+    await remind()
+    return paid.done()
+
+@durable
+async def cancels(kind):
+    paid = start(helper())
+    await race(paid)
+    paid.cancel()
+    await remind()
+    return await event("paid")
+
+@durable
+async def replaces(kind):
+    await race(helper())
+    first = await event("paid")
+    await remind()
+    return [first, await event("paid")]
 `
 
 const nodeRaces = `
@@ -162,16 +193,62 @@ exports.polls = async (kind) => {
     const cents = await Promise.race([paid, null])
     if (cents) return cents
   }
+}
+
+exports.resumes = async (kind) => {
+  const wait = event("paid")
+  const paid = kind === "helper" ? (async () => await wait)() : wait
+  for (;;) {
+    const cents = await race(kind === "awaited" ? paid.then((cents) => cents) : paid)
+    if (cents) return [cents, await event("paid")]
+    await remind()
+  }
+}
+
+exports.checks = async (kind) => {
+  let done = false
+  const paid = event("paid", kind === "timeout" ? { timeout: 20 } : {})
+  await race(kind === "timeout" ? paid.catch(() => (done = true)) : paid.finally(() => (done = true)))
+  await remind()
+  return done
+}
+
+exports.cancels = async (kind) => {
+  const paid = event("paid")
+  await race(paid.then((cents) => cents))
+  paid.cancel()
+  await remind()
+  return await event("paid")
+}
+
+exports.replaces = async (kind) => {
+  await race(helper())
+  const first = await event("paid")
+  await remind()
+  return [first, await event("paid")]
 }`
+
+type race struct{ function, kind, steps, want, wantOn070 string }
+
+const (
+	between = "10s paid=7 reminded" // the answer arrives after the race, while the function awaits something else
+
+	stallsAtDone = "done() cannot tell whether an event() has an answer after it has lost a race; race asyncio.shield(task)"
+	stallsAtWait = "the function waits for paid again, but a wait that had lost a race has taken an answer"
+)
 
 func TestPythonAnswersOnlyAwaitedWaits(t *testing.T) {
 	t.Parallel()
-	checkRaces(t, start(t, pythonRaces))
+	checkRaces(t, start(t, pythonRaces),
+		race{"checks", "bare", between, stallsAtDone, "true"},
+		race{"checks", "bare", "10s reminded", "false", "false"},
+		race{"checks", "timeout", "10s 60s reminded", stallsAtDone, "true"},
+		race{"checks", "shield", between, "true", "true"})
 }
 
 func TestNodeJSAnswersOnlyAwaitedWaits(t *testing.T) {
 	t.Parallel()
-	checkRaces(t, inNodeJS(t, nodeRaces))
+	checkRaces(t, inNodeJS(t, nodeRaces), race{"checks", "timeout", "10s 60s reminded", "true", "true"})
 }
 
 // racingCall delivers the answers to "paid" as a partition would.
@@ -232,10 +309,8 @@ func (c *racingCall) play(steps string) string {
 	return cmp.Or(string(c.last.Result), summary(c.last))
 }
 
-func checkRaces(t *testing.T, s *subject) {
+func checkRaces(t *testing.T, s *subject, ofLanguage ...race) {
 	expect[Ready](s)
-	type race struct{ function, kind, steps, want, wantOn070 string }
-	const between = "10s paid=7 reminded"
 	races := []race{
 		{"again", "bare", between, "7", "7"},
 		{"again", "nested", between, "7", "7"},
@@ -244,13 +319,25 @@ func checkRaces(t *testing.T, s *subject) {
 		{"again", "bare", "10s reminded 10s", `"timed out"`, `"timed out"`},
 		{"together", "", "10s reminded paid=1 paid=2", "[2,1]", "[2,1]"},
 		{"listens", "background", between, "[7]", "[7]"},
-		{"listens", "loser", between, "[]", "[7]"},
+		{"listens", "loser", between, "[7]", "[7]"},
 		{"listens", "shield", between, "[7]", "[7]"},
 		{"listens", "condition", between, "[7]", "[7]"},
 		{"polls", "", "reminded paid=7 reminded", "7", "7"},
+		{"resumes", "bare", between + " reminded paid=8", "[7,8]", "[7,8]"},
+		{"resumes", "helper", between + " paid=8", "[7,8]", "[7,8]"},
+		{"resumes", "awaited", between + " paid=8", "[7,8]", "[7,8]"},
+		{"checks", "helper", between, "true", "true"},
+		{"cancels", "", between, "7", "7"},
+		{"replaces", "", "10s paid=7 paid=8 reminded", "[7,8]", "waits"},
 	}
-	for _, kind := range []string{"bare", "helper", "nested", "later", "member", "derived", "failed", "handler"} {
-		races = append(races, race{"rounds", kind, "1s 9s paid=7 reminded 1s", "7", "waits"}, race{"rounds", kind, "1s 9s reminded 1s paid=7", "7", "waits"})
+	races = append(races, ofLanguage...)
+	// These programs lose the answer on 0.7.0. If the loser's code has received it, the call stalls instead.
+	for kind, hasCode := range map[string]bool{"bare": false, "failed": false, "helper": true, "nested": true, "later": true, "member": true, "derived": true, "handler": true} {
+		early := race{"rounds", kind, "1s 9s paid=7 reminded 1s", "7", "waits"}
+		if hasCode {
+			early.want = stallsAtWait
+		}
+		races = append(races, early, race{"rounds", kind, "1s 9s reminded 1s paid=7", "7", "waits"})
 	}
 	for _, r := range races {
 		// A round that has started below level 16 has no suffix.
@@ -261,7 +348,11 @@ func checkRaces(t *testing.T, s *subject) {
 					w.Turn.Runtime = runtime
 					return s.execute(w)
 				}
-				if got := c.play(r.steps); got != want {
+				got := c.play(r.steps)
+				if isStall := want == stallsAtDone || want == stallsAtWait; isStall && strings.Contains(got, "forbidden_io") && strings.Contains(got, want) {
+					continue
+				}
+				if got != want {
 					t.Errorf("%s(%s) with the runtime %q after %q: got %s, want %s", r.function, r.kind, runtime, r.steps, got, want)
 				}
 				// An upgrade stores the reported runtime, so that must not change the rules of earlier turns.

@@ -24,6 +24,7 @@ const { Transaction } = require('./transaction.cjs');
  * @typedef {import('./transaction.cjs').Request} Request
  * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, match?: string, order?: number, reason?: string, ask?: string, question_hash?: string, ask_again?: boolean}} Input
  * @typedef {InstanceType<typeof Wait>} AnyWait
+ * @typedef {InstanceType<typeof import('./races.cjs').Loser>} Loser
  * @typedef {(value: any) => unknown} Convert
  * @typedef {(enter: (code: () => unknown) => unknown) => unknown} Closure passes a step's code to enter, in the asynchronous context of its step()
  */
@@ -125,8 +126,14 @@ class Execution extends Transaction {
   waits = new Map();
   /** The open waits for events that began in this turn. @type {Set<AnyWait>} */
   newWaits = new Set();
-  /** The open waits for events that have lost a race. They receive no answers, and do not time out. @type {Set<AnyWait>} */
-  lost = new Set();
+  /** The open waits for events that have lost a race. @type {Map<AnyWait, Loser>} */
+  losers = new Map();
+  /** The losers whose topic the function has awaited with another wait. @type {Set<AnyWait>} */
+  replaced = new Set();
+  /** The losers that receive no answers, and do not time out. @type {Set<AnyWait>} */
+  paused = new Set();
+  /** The answers that losers have received, until the function returns to those losers. @type {{topic: string, loser: Loser, reads: number}[]} */
+  taken = [];
   /** Inputs that nothing has consumed: answers by topic, and under null a cancellation. @type {Map<string | null, Input[]>} */
   unread = new Map();
   /** Counts for each digest, and for each kind of random value. @type {Map<string, number>} */
@@ -243,9 +250,9 @@ class Execution extends Transaction {
     return Object.assign(handled, { cancel: received.cancel });
   }
 
-  /** Returns the open sleeps and waits for events, without those that have lost a race. */
+  /** Returns the open sleeps and waits for events, without the paused ones. */
   activeWaits() {
-    return [...this.waits].filter(([wait]) => !this.lost.has(wait));
+    return [...this.waits].filter(([wait]) => !this.paused.has(wait));
   }
 
   /** Returns the topics that have an active wait. */
@@ -253,24 +260,47 @@ class Execution extends Transaction {
     return new Set(this.activeWaits().map(([, details]) => topicOf(details)).filter(Boolean));
   }
 
-  /** Pauses the waits that have lost a race, and resumes those that the function awaits again. All of the function must be waiting. */
+  /**
+   * Pauses the losers that no code follows or that another wait has replaced, and resumes those that are awaited again.
+   * All of the function must be waiting.
+   * @returns {{line: string, reason: string} | undefined} why the call must stall
+   */
   reviewWaits() {
     const { races } = this;
-    if (!races) return;
+    if (!races) return undefined;
     races.phase++;
-    if (!races.hasEnded) return;
-    const lost = new Set();
-    if (!this.shields.end) for (const [wait, { event, phase }] of this.waits) if (event && races.isLost(wait.promises, phase)) lost.add(wait);
+    if (!races.hasEnded) return undefined;
+    /** @type {Map<AnyWait, Loser>} */
+    const losers = new Map();
+    /** @type {Map<string, AnyWait>} */
+    const awaited = new Map();
+    for (const [wait, details] of this.waits) {
+      const loser = details.event && !this.shields.end && races.loserOf(wait, details.phase);
+      if (loser) losers.set(wait, loser);
+      else if (details.event) awaited.set(topicOf(details), wait);
+    }
+    this.replaced = new Set([...losers.keys()].filter((wait) => this.replaced.has(wait) || awaited.has(topicOf(this.waits.get(wait) ?? {}))));
     // If nothing else can resume the function, it must be waiting for the code of a loser.
-    if (lost.size && ![...this.waits.keys(), ...this.open.values(), ...this.unsent.values()].some((wait) => wait.waiters.length && !lost.has(wait))) lost.clear();
+    if (losers.size && ![...this.waits.keys(), ...this.open.values(), ...this.unsent.values()].some((wait) => wait.waiters.length && !losers.has(wait))) losers.clear();
+    const paused = new Set([...losers].filter(([wait, loser]) => this.replaced.has(wait) || !loser.hasCode()).map(([wait]) => wait));
     for (const [wait, details] of this.waits) {
       const { timer } = details;
-      if (lost.has(wait) && timer) timer.fire = null;
-      if (lost.has(wait) || !this.lost.has(wait)) continue;
+      if (paused.has(wait) && timer) timer.fire = null;
+      if (paused.has(wait) || !this.paused.has(wait)) continue;
       this.newWaits.add(wait);
       if (timer) details.timer = this.timers.add(timer.deadline, wait.site, details.expire);
     }
-    this.lost = lost;
+    [this.losers, this.paused] = [losers, paused];
+    return this.missedAnswer(awaited);
+  }
+
+  /** Finds a wait whose answer the function may have missed, because a loser has received it. @param {Map<string, AnyWait>} awaited by topic */
+  missedAnswer(awaited) {
+    this.taken = this.shields.end ? [] : this.taken.filter(({ loser, reads }) => loser.reads() === reads);
+    const missed = this.taken.find(({ topic }) => awaited.has(topic));
+    if (!missed) return undefined;
+    const reason = `the function waits for ${shown(missed.topic)} again, but a wait that had lost a race has taken an answer (${missed.loser.wait.site})`;
+    return { line: String(awaited.get(missed.topic)?.site), reason: `${reason}; cancel() the event after the race, or race shield(() => listener) if it must keep that answer` };
   }
 
   /** Returns an answer with its parsed value. If it does not fit, it is logged and skipped. @param {Input} input @param {Convert} [parse] @param {string} [hash] of the wait's question */
@@ -395,8 +425,9 @@ class Execution extends Transaction {
     if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason));
     const name = input.kind === 'event' ? topicOf(input) : null;
     for (const [wait, { event, match, replies, parse, hash }] of this.waits) {
-      if (topicOf({ event, match }) !== name || this.lost.has(wait)) continue;
-      const answer = this.parsed(input, parse, hash);
+      if (topicOf({ event, match }) !== name || this.paused.has(wait)) continue;
+      const [answer, loser] = [this.parsed(input, parse, hash), this.losers.get(wait)];
+      if (answer && loser) this.taken.push({ topic: topicOf(input), loser, reads: loser.reads() });
       return answer ? this.close(wait, this.consume(answer, replies)) : void this.newWaits.add(wait); // it needs another answer
     }
     if (!this.unread.get(name)?.push(input)) this.unread.set(name, [input]);

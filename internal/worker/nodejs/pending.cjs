@@ -36,6 +36,8 @@ class Wait {
   outcome = null;
   /** Those of the waiters. @type {Promise<unknown>[]} */
   promises = [];
+  /** Counts how often it was awaited, also after its outcome. */
+  reads = 0;
   /** The function has received the outcome. */
   retrieved = false;
 
@@ -67,6 +69,7 @@ class Wait {
         this.waiters.push({ resolve, reject, shield: shields.current.getStore() });
         this.wake();
       });
+      this.reads++;
       if (!this.outcome) this.promises.push(created);
       return created;
     };

@@ -5,6 +5,8 @@
 const { executionAsyncResource } = require('node:async_hooks');
 const { promiseHooks } = require('node:v8');
 
+/** @typedef {InstanceType<typeof import('./pending.cjs').Wait>} Wait */
+
 /** A promise, and what waits for it. */
 class Link {
   /** One for each await and then(). @type {Link[]} */
@@ -13,6 +15,7 @@ class Link {
   owner;
   isAwait = false;
   onlyCatches = false;
+  hasCallback = false; // of the function's own code
   /** The phases in which a combinator, such as Promise.race, began and ended. Otherwise 0. */
   began = 0;
   ended = 0;
@@ -20,6 +23,25 @@ class Link {
 
 /** Reports whether the engine has created a callback, as it does to resolve one promise with another. @param {unknown} callback */
 const isInternal = (callback) => typeof callback === 'function' && !callback.name && Function.prototype.toString.call(callback).endsWith('{ [native code] }');
+
+/** What waits for an event that has lost a race. */
+class Loser {
+  /** @param {Wait} wait @param {Link[]} links all that would receive its outcome */
+  constructor(wait, links) {
+    this.wait = wait;
+    this.links = links;
+  }
+
+  /** Reports whether the outcome would run code of the function. */
+  hasCode() {
+    return this.links.some(({ consumers }) => consumers.some(({ isAwait, hasCallback }) => isAwait || hasCallback));
+  }
+
+  /** Counts how often the wait, and the promises that depend on it, were awaited. */
+  reads() {
+    return this.links.reduce((sum, { consumers }) => sum + consumers.length, this.wait.reads);
+  }
+}
 
 /** The promises of one round. */
 class Races {
@@ -37,20 +59,21 @@ class Races {
   #inThen = false;
 
   /**
-   * Reports whether a wait's promises lead only to combinators that have ended.
-   * @param {object[]} promises @param {number} phase in which the wait began
+   * Returns what waits for a wait, if its promises lead only to combinators that have ended.
+   * @param {Wait} wait @param {number} phase in which the wait began
    */
-  isLost(promises, phase) {
-    const links = new Set(promises.map((promise) => this.#link(promise)));
+  loserOf(wait, phase) {
+    const links = new Set(wait.promises.map((promise) => this.#link(promise)));
     for (const link of links) { // the set grows during the loop
-      if (link.ended === link.began && link.began > phase) return false; // this race only polled an older wait
+      if (link.ended === link.began && link.began > phase) return undefined; // this race only polled an older wait
       if (link.ended) continue;
       const consumers = link.consumers.filter(({ onlyCatches, consumers: later }) => !onlyCatches || later.length);
       if (consumers.length) for (const consumer of consumers) links.add(consumer);
       else if (link.owner) links.add(link.owner);
-      else return false;
+      else return undefined;
     }
-    return [...links].some((link) => link.ended);
+    const pending = [...links].filter((link) => !link.ended);
+    return pending.length < links.size ? new Loser(wait, pending) : undefined;
   }
 
   /** A promise without a parent may belong to an async function. One with a parent belongs to an await. @param {object} promise @param {object} [parent] */
@@ -74,8 +97,8 @@ class Races {
     this.hasEnded = true;
   }
 
-  /** Records a call of then(). @param {object} promise @param {unknown} onValue @param {() => object} then */
-  chain(promise, onValue, then) {
+  /** Records a call of then(). @param {object} promise @param {unknown[]} callbacks @param {() => object} then */
+  chain(promise, [onValue, onError], then) {
     let result;
     this.#inThen = true;
     try {
@@ -85,9 +108,16 @@ class Races {
     }
     const [source, link] = [this.#link(promise), this.#link(result)];
     link.onlyCatches = !onValue;
+    link.hasCallback = [onValue, onError].some((callback) => callback && !isInternal(callback));
     if (isInternal(onValue)) link.owner = this.#combinator ?? this.#running();
     source.consumers.push(link);
     this.#returned(source);
+    return result;
+  }
+
+  /** Records the result of finally(), which passes only internal callbacks to then(). @param {object} result */
+  finalize(result) {
+    this.#link(result).hasCallback = true;
     return result;
   }
 
@@ -139,8 +169,9 @@ function watchRaces(current) {
       },
     });
   };
-  wrap(Promise.prototype, 'then', (races, call, promise, [onValue]) => races.chain(promise, onValue, call));
+  wrap(Promise.prototype, 'then', (races, call, promise, callbacks) => races.chain(promise, callbacks, call));
+  wrap(Promise.prototype, 'finally', (races, call) => races.finalize(call()));
   for (const name of ['all', 'allSettled', 'any', 'race']) wrap(Promise, name, (races, call) => races.combine(call));
 }
 
-module.exports = { Races, watchRaces };
+module.exports = { Loser, Races, watchRaces };

@@ -264,7 +264,8 @@ class Coroutine {
       this.execution.ticked = false;
       await idle();
     } while (this.execution.ticked);
-    this.execution.reviewWaits();
+    const missed = this.execution.reviewWaits();
+    if (missed) throw this.stall('forbidden_io', missed.line, missed.reason);
     this.checkAllowed();
   }
 
@@ -275,8 +276,8 @@ class Coroutine {
 
   /** Returns something that the function awaits. */
   awaited() {
-    const { unsent, open, waits, lost } = this.execution;
-    for (const group of [unsent.values(), waits.keys(), open.values()]) for (const wait of group) if (wait.waiters.length && !lost.has(wait)) return wait;
+    const { unsent, open, waits, losers } = this.execution;
+    for (const group of [unsent.values(), waits.keys(), open.values()]) for (const wait of group) if (wait.waiters.length && !losers.has(wait)) return wait;
   }
 
   line() {

@@ -8,7 +8,22 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
+
+
+class Loser(NamedTuple):
+    """What waits for an event that has lost a race."""
+
+    tasks: list[asyncio.Task[Any]]  # all that would receive its outcome
+    members: list[asyncio.Future[Any]]  # those of the races
+
+    def reads(self) -> int:
+        """Counts how often the members were awaited, or their results were read."""
+        return sum(getattr(member, "_flow_reads", 0) for member in self.members)
+
+
+def count_read(future: asyncio.Future[Any]) -> None:
+    future._flow_reads = getattr(future, "_flow_reads", 0) + 1  # type: ignore[attr-defined]
 
 
 def mark_raced(members: Iterable[object], timeout: float | None) -> None:
@@ -16,28 +31,42 @@ def mark_raced(members: Iterable[object], timeout: float | None) -> None:
     for member in members:
         if isinstance(member, asyncio.Future):
             member._flow_raced = timeout is None or timeout > 0  # type: ignore[attr-defined]
+            count_read(member)
 
 
-def is_lost(wait: asyncio.Future[Any], own: object) -> bool:
-    """Reports whether a wait leads only to races that have ended. The methods of `own` do not count as callbacks."""
-    futures, seen, has_lost = [wait], set(), False
+def loser_of(wait: asyncio.Future[Any], own: object) -> Loser | None:
+    """Returns None unless a wait leads only to races that have ended. The methods of `own` do not count as callbacks."""
+    futures, seen, loser = [wait], {id(wait)}, Loser([], [])
     for future in futures:  # the list grows during the loop
-        if id(future) in seen:
-            continue
-        seen.add(id(future))
-        if future.done():  # a gather() that has failed
-            has_lost = True
-            continue
+        if isinstance(future, asyncio.Task):
+            loser.tasks.append(future)
         callbacks = [callback for callback, _ in future._callbacks or () if getattr(callback, "__self__", None) is not own]
         if not callbacks and not getattr(future, "_flow_raced", False):
-            return False  # the function itself, or a task in the background
-        has_lost = has_lost or not callbacks
+            return None  # the function itself, or a task in the background
+        is_member = not callbacks
         for callback in callbacks:
             if (consumers := _consumers(callback)) is None:
-                return False
-            has_lost = has_lost or not consumers
-            futures += consumers
-    return has_lost
+                return None
+            pending = [consumer for consumer in consumers if not _is_done(consumer)]  # a gather() that has failed is done
+            is_member = is_member or not pending
+            futures += [consumer for consumer in pending if id(consumer) not in seen]
+            seen.update(map(id, pending))
+        if is_member:
+            loser.members.append(future)
+    return loser if loser.members and not _is_done(wait) else None
+
+
+def is_bare_event(task: asyncio.Task[Any]) -> bool:
+    """Reports whether asyncio created a task for the value of an event() without a handler."""
+    coroutine = task.get_coro()
+    frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)  # a generator before Python 3.12
+    if frame is None or frame.f_code.co_name != "_wrap_awaitable":
+        return False
+    awaitable = frame.f_locals["awaitable"]
+    return hasattr(type(awaitable), "__workflow__") and "event" in awaitable.document and getattr(awaitable, "_reply", None) is None
+
+
+_is_done = asyncio.Future.done  # a task's own method treats its caller as the function
 
 
 def _consumers(callback: Any) -> list[asyncio.Future[Any]] | None:

@@ -14,7 +14,7 @@ from contextvars import Context, copy_context
 from itertools import chain, islice
 from operator import methodcaller
 from types import coroutine
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from . import _audit, _patches
 from ._awaits import forgotten
@@ -25,11 +25,11 @@ from ._operations import _canonical as _canonical  # earlier releases defined it
 from ._position import Position
 from ._program import Ending as Ending
 from ._program import Program as Program
-from ._races import is_lost
+from ._races import Loser, is_bare_event, loser_of
 from ._replies import wait_json
 from ._scope import current
 from ._snoozes import snooze_in
-from ._topics import changed_match, topic
+from ._topics import changed_match, shown, topic
 from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, check_result, dumps
 from ._turn_loop import Stall
 from ._warnings import warn
@@ -49,6 +49,14 @@ _FULL_REPLAYS = 64  # turns after which a check continues its last replay, so th
 _is_done = methodcaller("done")
 
 _patches.install()
+
+
+class _Taken(NamedTuple):
+    """An answer that a loser has received."""
+
+    wait: Json
+    loser: Loser
+    reads: int  # of the loser, when it received the answer
 
 
 class Execution(Operations):
@@ -75,7 +83,10 @@ class Execution(Operations):
         self._last_request = 0
         self._inputs: deque[Json] = deque()  # received, but not delivered yet
         self._postponed = False  # the last turn ended before an input that an older answer may precede
-        self._lost: set[asyncio.Future[Any]] = set()  # the waits that have lost a race; they receive no answers, and do not time out
+        self._losers: dict[asyncio.Future[Any], Loser] = {}  # the waits that have lost a race
+        self._replaced: set[asyncio.Future[Any]] = set()  # the losers whose topic the function has awaited with another wait
+        self._paused: set[asyncio.Future[Any]] = set()  # the losers that receive no answers, and do not time out
+        self._taken: list[_Taken] = []  # answers that losers have received, until the function returns to those losers
         self.decided: set[str] = set()  # the events of the tool calls that have been approved or rejected
         for warning in forgotten(program.function, program.actor):  # only a deployment with a manifest has shown it
             warn(warning)
@@ -162,6 +173,7 @@ class Execution(Operations):
                 self._error = None  # freeing its frames can print warnings
         self._main = self._value = self._error = None
         self._closures.clear()
+        self._losers, self._taken = {}, []
         self._initial = Context()  # it referred to this object, and cycles wait for the garbage collector
 
     def _advance(self, turn: Json) -> None:
@@ -179,6 +191,7 @@ class Execution(Operations):
         self._inputs += turn.get("inputs", ())
         if self.version >= 2 and len(self._inputs) > 1:
             self._inputs = _in_order(self._inputs, self.version)
+        self._mark_outdated(turn)
         try:
             with loop:
                 if self._main is None:
@@ -188,9 +201,11 @@ class Execution(Operations):
                     self._main = context.run(loop.create_task, self._call())
                     self._settle()
                     self._review_waits()
+                    self._mark_outdated(turn)
                 while (self._inputs or self._deadline()) and self._next(turn):
                     self._settle()
                     self._review_waits()
+                    self._mark_outdated(turn)
         except Stall as stall:
             raise Stall(stall.type, f"turn {self.number}, {stall}") from None
         self.answers.check_turn(self.number)
@@ -253,27 +268,64 @@ class Execution(Operations):
         return waits
 
     def _active_waits(self) -> dict[asyncio.Future[Any], dict[str, Any]]:
-        """Returns the waits for events, without those that have lost a race."""
-        return {future: wait for future, wait in self._waits.items() if future not in self._lost} if self._lost else self._waits
+        """Returns the waits for events, without the paused ones."""
+        return {future: wait for future, wait in self._waits.items() if future not in self._paused} if self._paused else self._waits
 
     def _review_waits(self) -> None:
-        """Pauses the waits that have lost a race, and resumes those that the function awaits again."""
+        """Pauses the losers that no code follows or that another wait has replaced, and resumes those that are awaited again."""
         loop = self.loop
         if not loop.has_raced or self.version < 3 or not self.runtime.endswith(_RUNNER):
             return
-        lost = set() if self._returned else {future for future in self._waits if is_lost(future, loop.tasks)}
-        timeouts = {self._timeouts[future] for future in lost if future in self._timeouts}
-        if lost and len(lost) == len(self._waits) and not loop.has_timer(timeouts) and all(all(map(_is_done, request.waiters)) for request in self._watched):
-            lost, timeouts = set(), set()  # nothing else can resume the function, so it must be waiting for the code of a loser
-        for timeout in timeouts:
-            timeout.cancel()
+        losers = {} if self._returned else {future: loser for future in self._waits if (loser := loser_of(future, loop.tasks))}
+        awaited = {topic(wait): wait for future, wait in self._waits.items() if future not in losers}
+        self._check_taken(awaited)
+        self._check_polled(awaited)
+        self._replaced = {future for future in losers if future in self._replaced or topic(self._waits[future]) in awaited}
+        timeouts = {self._timeouts[future] for future in losers if future in self._timeouts}
+        if losers and not awaited and not loop.has_timer(timeouts) and all(all(map(_is_done, request.waiters)) for request in self._watched):
+            losers = {}  # nothing else can resume the function, so it must be waiting for the code of a loser
+        paused = {future for future, loser in losers.items() if future in self._replaced or all(map(is_bare_event, loser.tasks))}
         for future, wait in self._waits.items():
-            if future in self._lost and future not in lost:
+            if future in paused and future in self._timeouts:
+                self._timeouts[future].cancel()
+            elif future in self._paused and future not in paused:
                 self._new_waits.add(future)
                 if wait.get("until"):
                     self._timeouts[future] = loop.call_after_inputs(resolve, future, deadline=wait["until"])
                     self._timeouts[future].line = wait["line"]
-        self._lost = lost
+        self._losers, self._paused = losers, paused
+
+    def _check_taken(self, awaited: Mapping[str, Json]) -> None:
+        """Raises a Stall if the function waits for a topic whose answer it may have missed, because a loser has received it."""
+        self._taken = [] if self._returned else [taken for taken in self._taken if taken.loser.reads() == taken.reads]
+        for taken in self._taken:
+            if wait := awaited.get(topic(taken.wait)):
+                raise Stall(
+                    "forbidden_io",
+                    f"{wait['line']}: the function waits for {shown(topic(wait))} again, but a wait that had lost a race has taken an answer ({taken.wait['line']}); "
+                    "cancel the loser after the race, or race asyncio.shield(task) if it must keep that answer",
+                )
+
+    def _check_polled(self, awaited: Mapping[str, Json]) -> None:
+        """Raises a Stall if done() may have returned a wrong value, unless the function now waits for that answer anyway."""
+        for future, line in self.loop.polled.items():
+            if self._returned or future not in self._waits or topic(self._waits[future]) not in awaited:
+                raise Stall(
+                    "forbidden_io",
+                    f"{line}: done() cannot tell whether an event() has an answer after it has lost a race; "
+                    "race asyncio.shield(task) instead, or cancel the loser without checking it",
+                )
+        self.loop.polled.clear()
+
+    def _mark_outdated(self, turn: Json) -> None:
+        """Finds the tasks whose done() could be wrong, because their paused wait may have missed an answer or its timeout."""
+        self.loop.outdated.clear()
+        received = set(map(topic, self._inputs)) if self._paused else ()
+        for future in self._paused - self._replaced:
+            wait = self._waits[future]
+            may_have_answer = turn.get("unread_answers") or "match" in wait or topic(wait) in received
+            if may_have_answer or 0 < wait.get("until", 0) <= self.loop.now:
+                self.loop.outdated.update(dict.fromkeys(self._losers[future].tasks, future))
 
     async def _call(self) -> None:
         program = self.program
@@ -305,7 +357,7 @@ class Execution(Operations):
             if self._leftovers:
                 return
             self._leftovers = loop.unshielded()
-            if self.version >= 3 and self._error is None and all(map(_is_bare_event, loop.tasks)):
+            if self.version >= 3 and self._error is None and all(map(is_bare_event, loop.tasks)):
                 self._leftovers = list(loop.tasks)  # no code is left to use their answers
             if not self._leftovers:
                 return
@@ -338,6 +390,8 @@ class Execution(Operations):
             elif self._discard_stale(received, self._waits[waiter]):
                 self._new_waits.add(waiter)  # it needs another answer
             else:
+                if loser := self._losers.get(waiter):
+                    self._taken.append(_Taken(self._waits[waiter], loser, loser.reads()))
                 waiter.set_result(received)
         elif self._returned:
             self._unread[None] = deque([received])
@@ -487,16 +541,6 @@ def _in_order(inputs: deque[Json], version: int) -> deque[Json]:
         return deque(by_time)
     answers = iter(sorted((received for received in by_time if "event" in received), key=lambda answer: (answer.get("time", 0), answer.get("order", 0))))
     return deque(next(answers) if "event" in received else received for received in by_time)
-
-
-def _is_bare_event(task: asyncio.Task[Any]) -> bool:
-    """Reports whether asyncio created a task for the value of an event() without a handler."""
-    coroutine = task.get_coro()
-    frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)  # a generator before Python 3.12
-    if frame is None or frame.f_code.co_name != "_wrap_awaitable":
-        return False
-    awaitable = frame.f_locals["awaitable"]
-    return hasattr(type(awaitable), "__workflow__") and "event" in awaitable.document and getattr(awaitable, "_reply", None) is None
 
 
 def _tag(blob: Any) -> Any:

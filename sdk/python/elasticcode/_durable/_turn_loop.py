@@ -16,10 +16,10 @@ from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any, Callable, NoReturn
 
 from ._loggers import is_logger
-from ._races import mark_raced
+from ._races import count_read, mark_raced
 
 if TYPE_CHECKING:
-    from collections.abc import Container
+    from collections.abc import Container, Generator
     from contextvars import Context
     from types import FrameType
 
@@ -94,6 +94,26 @@ class _Task(asyncio.Task):  # type: ignore[type-arg]
     def __hash__(self) -> int:
         return self.order
 
+    # These methods show whether the function returns to a task that has lost a race.
+
+    def __await__(self) -> Generator[Any, None, Any]:
+        count_read(self)
+        return super().__await__()
+
+    def add_done_callback(self, *args: Any, **options: Any) -> None:
+        count_read(self)
+        super().add_done_callback(*args, **options)
+
+    def result(self) -> Any:
+        count_read(self)
+        return super().result()
+
+    def done(self) -> bool:
+        loop: Any = self.get_loop()
+        if self in loop.outdated and loop.user_file(sys._getframe(1)):
+            loop.polled.setdefault(loop.outdated[self], loop.line())
+        return super().done()
+
 
 class Uncancellable(asyncio.Future):  # type: ignore[type-arg]
     """If a task is cancelled while it awaits this future, it receives the cancellation when the future is done."""
@@ -114,6 +134,8 @@ class TurnLoop(_Loop):
         self.running = False
         self.unordered = ""  # the first line that has let asyncio start coroutines in the order of their addresses
         self.has_raced = False  # asyncio may have left tasks behind that nothing awaits
+        self.outdated: dict[asyncio.Task[Any], asyncio.Future[Any]] = {}  # the tasks that might be done, if these waits were not paused
+        self.polled: dict[asyncio.Future[Any], str] = {}  # the waits of outdated tasks, with the line that has called done()
         self._catches = 0
         self._salt, self._created, self._file = salt, 0, file
         self._ready: deque[Handle] = deque()
@@ -225,6 +247,7 @@ class TurnLoop(_Loop):
         self.stopped.__traceback__ = None
         self.stopped = Discarded()
         self.tasks.clear()
+        self.outdated.clear()
         self._ready.clear()
         self._parked.clear()
         self._shielded.clear()
