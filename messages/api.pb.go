@@ -6583,7 +6583,9 @@ type Recording struct {
 	// The ordinary tags that the call's code sees, each as `KEY=VALUE`.
 	Tags []string `protobuf:"bytes,720,rep,name=tags,proto3" json:"tags,omitempty"`
 	// The run tags that the call's code sees.
-	RunTags       []string `protobuf:"bytes,721,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	RunTags []string `protobuf:"bytes,721,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// The random bytes from which the round's UUIDs are derived. It is empty if the round has created none.
+	Salt          []byte `protobuf:"bytes,1240,opt,name=salt,proto3" json:"salt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6747,6 +6749,13 @@ func (x *Recording) GetTags() []string {
 func (x *Recording) GetRunTags() []string {
 	if x != nil {
 		return x.RunTags
+	}
+	return nil
+}
+
+func (x *Recording) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
 	}
 	return nil
 }
@@ -23686,7 +23695,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12#\n" +
-	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\xc2\x04\n" +
+	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\xd7\x04\n" +
 	"\tRecording\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -23710,7 +23719,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aruntime\x18\x0f \x01(\tR\aruntime\x12(\n" +
 	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\x12\x13\n" +
 	"\x04tags\x18\xd0\x05 \x03(\tR\x04tags\x12\x1a\n" +
-	"\brun_tags\x18\xd1\x05 \x03(\tR\arunTags\";\n" +
+	"\brun_tags\x18\xd1\x05 \x03(\tR\arunTags\x12\x13\n" +
+	"\x04salt\x18\xd8\t \x01(\fR\x04salt\";\n" +
 	"\x1bGetRecordedProcessorRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\xde\x01\n" +
 	"\x11RecordedProcessor\x12\x12\n" +

@@ -416,6 +416,9 @@ func appendChanges(b []byte, m *Changes) []byte {
 	for _, e := range m.Accepted {
 		b = appendIn(b, 830, e, appendJournalRef)
 	}
+	if len(m.Salt) > 0 {
+		b = wire.Element(b, 1240, m.Salt)
+	}
 	return append(b, m.unknownFields...)
 }
 

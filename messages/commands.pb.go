@@ -12508,6 +12508,7 @@ type Changes struct {
 	OldBranches   []string           `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round
 	NewBranches   []string           `protobuf:"bytes,612,rep,name=new_branches,json=newBranches,proto3" json:"new_branches,omitempty"`        // likewise, those for which it is true
 	Accepted      []*JournalRef      `protobuf:"bytes,830,rep,name=accepted,proto3" json:"accepted,omitempty"`                                 // as in Turn; from LevelJournalChecks on
+	Salt          []byte             `protobuf:"bytes,1240,opt,name=salt,proto3" json:"salt,omitempty"`                                        // as in TurnStart, if the runner has drawn it; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12720,6 +12721,13 @@ func (x *Changes) GetNewBranches() []string {
 func (x *Changes) GetAccepted() []*JournalRef {
 	if x != nil {
 		return x.Accepted
+	}
+	return nil
+}
+
+func (x *Changes) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
 	}
 	return nil
 }
@@ -13836,6 +13844,7 @@ type TurnStart struct {
 	Awaited        []string               `protobuf:"bytes,831,rep,name=awaited,proto3" json:"awaited,omitempty"`                                      // the events that the previous turn waited for
 	AskAgain       bool                   `protobuf:"varint,832,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`                   // the turn stalls if an earlier turn accepted an answer to another question
 	Matches        bool                   `protobuf:"varint,920,opt,name=matches,proto3" json:"matches,omitempty"`                                     // waits may have a match; from Level070 on
+	Salt           []byte                 `protobuf:"bytes,1240,opt,name=salt,proto3" json:"salt,omitempty"`                                           // the round's secret for uuid(); empty until a turn has used it
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -13973,6 +13982,13 @@ func (x *TurnStart) GetMatches() bool {
 		return x.Matches
 	}
 	return false
+}
+
+func (x *TurnStart) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
 }
 
 // StepStart names the request whose closure an attempt runs, after a replay of the parent if needed.
@@ -23057,7 +23073,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xbb\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xc5\a\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xda\a\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -23085,7 +23101,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x12\"\n" +
 	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranches\x12\"\n" +
 	"\fnew_branches\x18\xe4\x04 \x03(\tR\vnewBranches\x120\n" +
-	"\baccepted\x18\xbe\x06 \x03(\v2\x13.flow.v1.JournalRefR\bacceptedB\a\n" +
+	"\baccepted\x18\xbe\x06 \x03(\v2\x13.flow.v1.JournalRefR\baccepted\x12\x13\n" +
+	"\x04salt\x18\xd8\t \x01(\fR\x04saltB\a\n" +
 	"\x05_base\"Z\n" +
 	"\bAskReply\x12\x10\n" +
 	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
@@ -23195,7 +23212,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acall_id\x18\x84\a \x01(\tR\x06callId\x121\n" +
 	"\n" +
 	"unanswered\x18\xe8\a \x03(\v2\x10.flow.v1.AwaitedR\n" +
-	"unanswered\"\xc9\x03\n" +
+	"unanswered\"\xde\x03\n" +
 	"\tTurnStart\x12!\n" +
 	"\x04turn\x18\x01 \x01(\v2\r.flow.v1.TurnR\x04turn\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\fR\x04seed\x12\x14\n" +
@@ -23211,7 +23228,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\rlists_awaited\x18\xbe\x06 \x01(\bR\flistsAwaited\x12\x19\n" +
 	"\aawaited\x18\xbf\x06 \x03(\tR\aawaited\x12\x1c\n" +
 	"\task_again\x18\xc0\x06 \x01(\bR\baskAgain\x12\x19\n" +
-	"\amatches\x18\x98\a \x01(\bR\amatches\"\xe9\x01\n" +
+	"\amatches\x18\x98\a \x01(\bR\amatches\x12\x13\n" +
+	"\x04salt\x18\xd8\t \x01(\fR\x04salt\"\xe9\x01\n" +
 	"\tStepStart\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +

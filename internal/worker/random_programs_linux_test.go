@@ -44,6 +44,9 @@ func (s *subject) execute(w Work) *Done {
 
 const latestReplayVersion = 3
 
+// storedSalt gives all languages the same UUIDs.
+const storedSalt = "0123456789abcdef"
+
 // runnerSuffix is the runtime of a first turn from level 16 on. Below that level, it has none.
 const runnerSuffix = ", runner 2"
 
@@ -65,7 +68,7 @@ func (j *journal) attempt(upgrade bool, inputs ...*messages.TurnInput) (*Done, *
 	}
 	j.work.Attempt++
 	w := j.work
-	w.Turn = &messages.TurnStart{Turn: turn, Seed: messages.Seed(w.Call, j.round), Round: j.round, Rewinds: j.rewinds, Tag: j.tag, Upgrade: upgrade, Version: j.version, Runtime: runnerSuffix}
+	w.Turn = &messages.TurnStart{Turn: turn, Seed: messages.Seed(w.Call, j.round), Salt: []byte(storedSalt), Round: j.round, Rewinds: j.rewinds, Tag: j.tag, Upgrade: upgrade, Version: j.version, Runtime: runnerSuffix}
 	for {
 		done := j.run(w)
 		if done.Miss == 0 {

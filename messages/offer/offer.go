@@ -17,7 +17,7 @@ func Turn(step *messages.Start, outcome *messages.Complete) *messages.Start {
 		Socket: messages.OwnerSocket(step.Socket), SocketName: step.SocketName, Processor: step.Processor, Function: step.Function, Commit: step.Commit,
 		Timelimit: offer.Timelimit, MaxRetries: offer.MaxRetries, Trace: offer.Trace, Tags: step.Tags, RunTags: step.RunTags,
 		Turn: &messages.TurnStart{
-			Seed: t.Seed, Round: t.Round, Tag: t.Tag, Runtime: t.Runtime, Version: t.Version, Rewinds: t.Rewinds, RecordsPatches: t.RecordsPatches, Matches: t.Matches,
+			Seed: t.Seed, Salt: t.Salt, Round: t.Round, Tag: t.Tag, Runtime: t.Runtime, Version: t.Version, Rewinds: t.Rewinds, RecordsPatches: t.RecordsPatches, Matches: t.Matches,
 			Turn: &messages.Turn{Number: t.Turn.Number, Time: outcome.Claim, Inputs: []*messages.TurnInput{input}},
 		},
 	}

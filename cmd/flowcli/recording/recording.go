@@ -117,7 +117,7 @@ func earlierTries(call *messages.CallInfo) uint32 {
 // turnStart selects the turn that runs after the replay. For a waiting call, that is an extra turn
 // in which nothing happens.
 func turnStart(r *messages.Recording, purpose Purpose) *messages.TurnStart {
-	t := &messages.TurnStart{Seed: r.Seed, Round: r.Round, Version: r.Version, Runtime: r.Runtime, History: r.Turns, RecordsPatches: r.RecordsPatches, Matches: true}
+	t := &messages.TurnStart{Seed: r.Seed, Salt: r.Salt, Round: r.Round, Version: r.Version, Runtime: r.Runtime, History: r.Turns, RecordsPatches: r.RecordsPatches, Matches: true}
 	n := len(r.Turns)
 	switch last := finalTurn(r); {
 	case last != nil:
@@ -156,7 +156,7 @@ func stepStart(r *messages.Recording) (*messages.TurnStart, error) {
 		step.Tags = r.Call.Tags
 	}
 	return &messages.TurnStart{
-		Turn: &messages.Turn{Number: turn + 1}, History: r.Turns, Seed: r.Seed, Round: r.Round, Version: r.Version, Runtime: r.Runtime,
+		Turn: &messages.Turn{Number: turn + 1}, History: r.Turns, Seed: r.Seed, Salt: r.Salt, Round: r.Round, Version: r.Version, Runtime: r.Runtime,
 		Tag:  1, // lets the runner continue a replay that has several frames
 		Step: step,
 	}, err

@@ -89,7 +89,8 @@ func recordedCode(view kv.View, r *messages.Recording, rec *call.Record, commit 
 
 // addJournal adds a page of turns. Unlike in Journal, its size includes large values.
 func addJournal(view kv.View, h *journal.Head, from int32, r *messages.Recording) {
-	r.Seed, r.Round, r.Version, r.Runtime = h.Seed[:], h.Number, h.Version, durable.Runtime(apply.LoadPartition(view).Level, h)
+	r.Seed, r.Salt = h.Seed[:], []byte(h.Salt)
+	r.Round, r.Version, r.Runtime = h.Number, h.Version, durable.Runtime(apply.LoadPartition(view).Level, h)
 	if h.Turns == 0 && h.Next.Time == 0 {
 		r.Version = durable.LatestVersion
 	}

@@ -3,7 +3,7 @@
 // Stored journals depend on these rules, which docs/internals/worker-protocol.md specifies.
 
 const { AsyncResource } = require('node:async_hooks');
-const { createHash } = require('node:crypto');
+const { createHash, randomBytes } = require('node:crypto');
 const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
@@ -88,6 +88,7 @@ class Execution extends Transaction {
   durable = this;
   time = 0; // of the running turn, in Unix microseconds
   shouldContinue = false;
+  salt = ''; // the secret of uuid() in hex, once it is drawn
   replaying = false; // the running turn is a recorded one
   id = ''; // of the call
   recordedId = ''; // what the running turn sees instead of that ID
@@ -143,7 +144,7 @@ class Execution extends Transaction {
   /** The first forbidden I/O. @type {{what: string, line: string} | null} */
   forbidden = null;
 
-  /** @param {import('./call.cjs').AnyCall} call @param {any} actor @param {string | undefined} actorId @param {string} seed @param {number} version of the replay rules @param {string} [runtime] of the turn, whose suffix selects the rules for races and refused sends */
+  /** @param {import('./call.cjs').AnyCall} call @param {any} actor @param {string | undefined} actorId @param {string} seed @param {number} version of the replay rules @param {string} [runtime] of the turn, whose suffix selects the rules for races, refused sends and UUIDs */
   constructor(call, actor, actorId, seed, version, runtime) {
     super(actor, actorId);
     /** The turn or step that runs the function, or else the last one that did. */
@@ -392,7 +393,9 @@ class Execution extends Transaction {
   derive(purpose) {
     const n = Buffer.alloc(8);
     n.writeUIntBE(this.count(purpose), 2, 6);
-    return createHash('sha256').update(this.seed, 'hex').update(purpose).update(n).digest();
+    // The seed is no secret, because it is the call's key, and follows from its ID.
+    const salt = purpose === 'uuid' && this.runner ? (this.salt ||= randomBytes(16).toString('hex')) : '';
+    return createHash('sha256').update(this.seed + salt, 'hex').update(purpose).update(n).digest();
   }
 
   /** @param {string} name */

@@ -19,7 +19,7 @@ const MAX_WAITS = 32; // MaxWaits of package messages
 /**
  * @typedef {InstanceType<typeof import('./execution.cjs').Child>} Child
  * @typedef {{kind: string, number: number, target?: string, digest: string, ordinal?: number, line?: string}} RecordedRequest
- * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, call_id?: string, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, patches?: string[], records_patches?: boolean, accepted?: number[], discarded?: number[], ask_again?: boolean, lists_awaited?: boolean, awaited?: string[], runtime?: string, requests?: RecordedRequest[]}} Turn
+ * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, call_id?: string, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, patches?: string[], records_patches?: boolean, accepted?: number[], discarded?: number[], ask_again?: boolean, lists_awaited?: boolean, awaited?: string[], runtime?: string, salt?: string, requests?: RecordedRequest[]}} Turn
  * @typedef {{state: 'suspended' | 'continued' | 'finished' | 'failed' | 'cancelled', members: string[], value?: unknown}} Ending value is the result or the error
  */
 
@@ -100,6 +100,7 @@ class Coroutine {
     if (problem) throw this.stall('mismatch', '', problem);
     await this.advance(turn);
     const members = [`"runtime":"${RUNTIME}${execution.runner}","version":${execution.version}`, ...execution.replies.members(), ...execution.branches.members(), ...execution.answers.members()];
+    if (execution.salt && !turn.salt) members.push(`"salt":"${execution.salt}"`);
     if (execution.items.length) members.push(`"items":[${execution.items.splice(0)}]`);
     const requests = this.take();
     if (requests.length) members.push(`"requests":[${requests}]`);

@@ -62,6 +62,7 @@ type changesFrame struct {
 	Escaped       uint32            `json:"escaped"`
 	Runtime       string            `json:"runtime"`
 	Version       uint32            `json:"version"`
+	Salt          string            `json:"salt"`
 	Base          *string           `json:"base"`
 	LoadTime      int64             `json:"load_time"`
 	Patches       []string          `json:"patches"`
@@ -108,6 +109,11 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		Unread: journalRefs(f.Unread), Orphans: journalRefs(f.Orphans), Escaped: f.Escaped, Runtime: f.Runtime, Version: f.Version}
 	if err := f.addTo(c); err != nil {
 		return nil, err
+	}
+	if f.Salt != "" {
+		if c.Salt, err = hex.DecodeString(f.Salt); err != nil {
+			return nil, err
+		}
 	}
 	c.Base, c.LoadTime = f.Base, f.LoadTime
 	c.Accepted = journalRefs(f.Accepted)

@@ -47,6 +47,7 @@ func AppendContext(b []byte, w *contract.Work) []byte {
 		b = openTurn(member(b, "turn"), t.GetTurn())
 		b = intMember(b, "round", int64(t.Round))
 		b = hexMember(b, "seed", t.Seed)
+		b = hexMember(b, "salt", t.Salt)
 		b = intMember(b, "rewinds", int64(t.Rewinds))
 		b = intMember(b, "tag", int64(t.Tag))
 		b = boolMember(b, "upgrade", t.Upgrade)

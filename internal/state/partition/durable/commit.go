@@ -138,7 +138,10 @@ func malformed(h *journal.Head, c *messages.Changes) string {
 	return ""
 }
 
-const digestSize = 16
+const (
+	digestSize = 16
+	saltSize   = 16
+)
 
 // commit records the planned turn and sends its requests.
 func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Changes) {
@@ -152,6 +155,9 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 		if h.Version < 2 { // the first lease sets later versions
 			h.Version = c.Version
 		}
+	}
+	if h.Salt == "" && len(c.Salt) == saltSize && ctx.Partition.Level >= messages.Level080 {
+		h.Salt = string(c.Salt)
 	}
 	calls.SetStalled(ctx, k, rec, "")
 	if !plant.On(plant.CrashesAccumulate) {

@@ -203,7 +203,7 @@ func OpenTurn(view kv.View, h *journal.Head) *messages.Turn {
 func addTurn(view kv.View, level uint32, h *journal.Head, start *messages.Start, inputs []*messages.TurnInput, warm bool) {
 	t := &messages.TurnStart{
 		Turn: plannedTurn(view, h),
-		Seed: h.Seed[:], Round: h.Number, Tag: h.Tag, Upgrade: h.Trial != "", Runtime: Runtime(level, h), Version: h.Version,
+		Seed: h.Seed[:], Salt: []byte(h.Salt), Round: h.Number, Tag: h.Tag, Upgrade: h.Trial != "", Runtime: Runtime(level, h), Version: h.Version,
 	}
 	t.Turn.Number, t.Turn.Inputs = h.Turns+1, inputs
 	if t.Rewinds = h.Rewind.Count; h.TriesRewind() {

@@ -308,7 +308,7 @@ func (s *source) prepareChecks(ctx *apply.Context, askAgain bool) {
 
 // copyTo writes the entries of a new call's journal, and returns its head.
 func (s *source) copyTo(ctx *apply.Context, rec *call.Record) *journal.Head {
-	h := &journal.Head{Seq: rec.Seq, Socket: s.Socket, Swept: s.Number, Number: s.Number, Seed: s.Seed, Runtime: s.Runtime, Version: s.Version}
+	h := &journal.Head{Seq: rec.Seq, Socket: s.Socket, Swept: s.Number, Number: s.Number, Seed: s.Seed, Salt: s.Salt, Runtime: s.Runtime, Version: s.Version}
 	if args := s.Arguments(ctx.Tx); args != nil {
 		values.AddNames(ctx, args.References())
 		h.SetArguments(ctx.Tx, args)

@@ -93,7 +93,7 @@ func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *mes
 		return h.Pin
 	}
 	closure := rec.Step.Closure
-	t := &messages.TurnStart{Turn: &messages.Turn{Number: closure.Turn + 1}, Seed: h.Seed[:], Round: h.Number, Tag: closure.Tag, Runtime: h.Runtime, Version: h.Version,
+	t := &messages.TurnStart{Turn: &messages.Turn{Number: closure.Turn + 1}, Seed: h.Seed[:], Salt: []byte(h.Salt), Round: h.Number, Tag: closure.Tag, Runtime: h.Runtime, Version: h.Version,
 		Rewinds: h.Rewind.Count, Step: &messages.StepStart{Parent: parent.Id, Kind: parent.Kind, Request: rec.Step.Request, Name: closure.Name}}
 	if !warm {
 		t.History = shortHistory(view, h, closure.Turn)

@@ -125,7 +125,7 @@ def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
             if entry:
                 entry.discard()
             kind = CheckedExecution if attempt.runner.hello.get("checked") else Execution
-            entry = Entry(kind(program_of(attempt), turn["seed"], turn.get("version", 1), turn.get("runtime", "")), turn.get("rewinds", 0))
+            entry = Entry(kind(program_of(attempt), turn["seed"], turn.get("version", 1), turn.get("runtime", ""), turn.get("salt", "")), turn.get("rewinds", 0))
         execution = entry.execution
         if history:
             yield from replay(entry, attempt, call)

@@ -64,10 +64,11 @@ class Execution(Operations):
 
     audited = False
 
-    def __init__(self, program: Program, seed: str, version: int, runtime: str = _RUNNER) -> None:
-        """runtime is the one that the turn has. Its suffix selects the rules for races and refused sends."""
+    def __init__(self, program: Program, seed: str, version: int, runtime: str = _RUNNER, salt: str = "") -> None:
+        """runtime is the one that the turn has. Its suffix selects the rules for races, refused sends and UUIDs."""
         super().__init__(program, seed, version)
         self.runtime = RUNTIME + (_RUNNER if runtime.endswith(_RUNNER) else "")
+        self.salt = salt if runtime.endswith(_RUNNER) else None
         self.number = 0  # of the last turn
         self.should_continue = False
         self.recorded_id = ""  # what the last turn saw instead of the call's own ID
@@ -102,6 +103,8 @@ class Execution(Operations):
         if self._error is not None and snooze_in(self._error) is not None:
             raise Stall("forbidden_io", f"turn {self.number}: Snooze cannot be used in a durable function; use sleep, or snooze in a step")
         members = [f'"runtime":"{self.runtime}","version":{self.version}', *self.replies.members(), *self.branches.members(), *self.answers.members()]
+        if self.salt and "salt" not in turn:
+            members.append(f'"salt":"{self.salt}"')
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
             self._items.clear()
@@ -495,8 +498,8 @@ class CheckedExecution(Execution):
 
     audited = True
 
-    def __init__(self, program: Program, seed: str, version: int, runtime: str = _RUNNER) -> None:
-        super().__init__(program, seed, version, runtime)
+    def __init__(self, program: Program, seed: str, version: int, runtime: str = _RUNNER, salt: str = "") -> None:
+        super().__init__(program, seed, version, runtime, salt)
         self._history: list[str] = []  # as JSON, because a function may modify the values that it receives
         self._twin: Execution | None = None
         _audit.install(CheckedExecution)
@@ -514,6 +517,7 @@ class CheckedExecution(Execution):
         if self._twin is None or self.number <= _FULL_REPLAYS:
             self._discard_twin()
             self._twin = Execution(self.program, self.seed, self.version, self.runtime)
+        self._twin.salt = self.salt
         with self.program.muted():
             for text in self._history[self._twin.number :]:
                 self._twin.replay(loads(text), may_end=ending.state != "suspended")

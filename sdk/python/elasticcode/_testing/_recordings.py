@@ -268,7 +268,7 @@ class _Replay:
             written=self._written,
             tags=self._context,
         )
-        execution, turn = Execution(program, turn["seed"], turn.get("version", 1), turn.get("runtime", "")), _codec.loads(json.dumps(turn))
+        execution, turn = Execution(program, turn["seed"], turn.get("version", 1), turn.get("runtime", ""), turn.get("salt", "")), _codec.loads(json.dumps(turn))
         try:
             for recorded in turn.get("history", ()):
                 execution.replay(recorded)

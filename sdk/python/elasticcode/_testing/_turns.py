@@ -54,7 +54,7 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
         tags=call.tags.context(),
     )
     seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
-    return CheckedExecution(program, seed, VERSION)
+    return CheckedExecution(program, seed, VERSION, salt=seed)  # a crash test must be repeatable
 
 
 def run_turn(scheduler: Scheduler, call: LocalCall) -> None:

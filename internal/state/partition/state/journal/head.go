@@ -70,6 +70,7 @@ type Head struct {
 type Round struct {
 	Number  uint32
 	Seed    [16]byte
+	Salt    string // the secret of uuid(), as reported by the first turn that needed it; from Level080 on
 	Runtime string // as reported by the first turn
 	Version uint32 // of the replay rules; 0 means 1
 
@@ -161,6 +162,9 @@ const hasMatching = 1 << 15
 // hasNextAnswer is the stored flag for Plan.FixesNextAnswer, and of a head that contains Plan.NextAnswer.
 const hasNextAnswer = 1 << 16
 
+// hasSalt is the stored flag of a head that contains Round.Salt.
+const hasSalt = 1 << 17
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -208,6 +212,9 @@ func (h *Head) Save(tx kv.Tx) {
 	if h.Next.FixesNextAnswer {
 		flags |= hasNextAnswer
 	}
+	if h.Salt != "" {
+		flags |= hasSalt
+	}
 	b := binary.AppendUvarint(make([]byte, 0, 144), flags)
 	for _, n := range h.counters() {
 		b = binary.AppendUvarint(b, uint64(*n))
@@ -233,6 +240,9 @@ func (h *Head) Save(tx kv.Tx) {
 	}
 	if h.Next.FixesNextAnswer {
 		b = binary.AppendUvarint(b, uint64(h.Next.NextAnswer))
+	}
+	if flags&hasSalt != 0 {
+		b = codec.Text(b, h.Salt)
 	}
 	if !h.RerunOf.IsZero() || !h.Again.IsZero() {
 		b = append(append(b, h.RerunOf[:]...), h.Again[:]...)
@@ -320,6 +330,9 @@ func readHead(seq uint64, value []byte) *Head {
 	h.Matching, h.Next.FixesNextAnswer = flags&hasMatching != 0, flags&hasNextAnswer != 0
 	if h.Next.FixesNextAnswer {
 		h.Next.NextAnswer = int64(r.Uint())
+	}
+	if flags&hasSalt != 0 {
+		h.Salt = r.Text()
 	}
 	if r.More() {
 		h.RerunOf, h.Again = messages.CallIDFrom(r.Bytes(16)), messages.CallIDFrom(r.Bytes(16))
