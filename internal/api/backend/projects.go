@@ -12,3 +12,9 @@ type Projects interface {
 	// code, it returns the table in the repository's root.
 	Project(ctx context.Context, p *messages.Processor) (*messages.Project, error)
 }
+
+// Overrides is a Source that can compare the functions of two commits. The simulator's cannot.
+type Overrides interface {
+	// HiddenChange returns an overridden function that the commit of fresh changes, or "".
+	HiddenChange(ctx context.Context, old, fresh *messages.Processor) (string, error)
+}

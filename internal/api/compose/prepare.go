@@ -73,6 +73,9 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 				return nil, denied
 			}
 		}
+		if err == nil && len(lacking) == 0 {
+			err = s.checkOverrides(ctx, p, found)
+		}
 		if err != nil || len(lacking) == 0 {
 			return p, err
 		}
@@ -80,6 +83,18 @@ func (s *Service) prepare(ctx context.Context, m *messages.ComposeRequest, owner
 			return nil, err
 		}
 	}
+}
+
+// checkOverrides checks the new code of each processor that a plan changes.
+func (s *Service) checkOverrides(ctx context.Context, p *plan, found map[string]*code) error {
+	for _, c := range p.changes {
+		if read := p.codeOf(c, found); c.Action == Alter && read != nil { // a quick plan reads no code
+			if err := s.network.CheckOverrides(ctx, c.Before.stored, p.reads[c.Reference], read.Commit); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // compare fills in a plan, or returns the code that must be read first.

@@ -27,6 +27,8 @@ type Network interface {
 	Inspect(ctx context.Context, p *messages.Processor) (*messages.InspectResponse, error)
 	// CheckEdition rejects code that would change a processor's edition unasked. chosen is the new Processor.edition.
 	CheckEdition(view kv.View, processor *messages.Object, chosen uint32, found *messages.InspectResponse) error
+	// CheckOverrides rejects a new commit if an override would hide its change of a function.
+	CheckOverrides(ctx context.Context, processor *messages.Object, fresh *messages.Processor, commit string) error
 	// Allow returns an error if the caller may not make the changes.
 	Allow(ctx context.Context, changes *messages.ApplyChanges) error
 	// CheckLevel rejects changes that need a higher feature level than a view has.

@@ -41,6 +41,11 @@ func (c Composing) Inspect(ctx context.Context, p *messages.Processor) (*message
 	return found, rpc.Annotate(ctx, err, "read code of", "module "+p.Module)
 }
 
+// CheckOverrides refuses a new commit if an override would hide its change of a function.
+func (c Composing) CheckOverrides(ctx context.Context, processor *messages.Object, fresh *messages.Processor, commit string) error {
+	return c.checkOverrides(ctx, "compose", processor, fresh, commit, c.guard.LendsKeys(ctx, fresh.Gitrepo))
+}
+
 // CheckEdition refuses code that would change a processor's edition unasked.
 func (Composing) CheckEdition(view kv.View, processor *messages.Object, chosen uint32, found *messages.InspectResponse) error {
 	return checkEdition(view, "compose", processor, chosen, found)

@@ -128,6 +128,9 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 			if found, err = o.inspectWith(ctx, processor, keys); err != nil {
 				return nil, err
 			}
+			if err := o.checkOverrides(ctx, op, object, processor, found.Commit, keys); err != nil {
+				return nil, err
+			}
 			inspected = settings
 		}
 		if err := o.useCode(ctx, op, object, update, found); err != nil {

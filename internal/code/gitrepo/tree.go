@@ -1,9 +1,11 @@
 package gitrepo
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
+	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/object"
 
 	"github.com/elasticcode/flow/internal/code/module"
@@ -43,4 +45,24 @@ func ReadFile(tree *object.Tree, file string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s: %v", errBroken, file, err)
 	}
 	return text, nil
+}
+
+// EachFile calls visit with the path and hash of every file in a tree, until it fails. It reads no file.
+func EachFile(tree *object.Tree, visit func(file string, hash plumbing.Hash) error) error {
+	walker := object.NewTreeWalker(tree, true, nil)
+	defer walker.Close()
+	for {
+		name, entry, err := walker.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("%w: %v", errBroken, err)
+		}
+		if entry.Mode.IsFile() {
+			if err := visit(name, entry.Hash); err != nil {
+				return err
+			}
+		}
+	}
 }

@@ -40,6 +40,21 @@ func (s SealedSource) Project(ctx context.Context, p *messages.Processor) (*mess
 	return projects.Project(ctx, opened)
 }
 
+// HiddenChange compares two commits, each with its processor's credentials.
+func (s SealedSource) HiddenChange(ctx context.Context, old, fresh *messages.Processor) (_ string, err error) {
+	overrides, ok := s.Source.(backend.Overrides)
+	if !ok {
+		return "", nil
+	}
+	if old, err = s.Open(ctx, old); err != nil {
+		return "", err
+	}
+	if fresh, err = s.Open(ctx, fresh); err != nil {
+		return "", err
+	}
+	return overrides.HiddenChange(ctx, old, fresh)
+}
+
 func (s SealedSource) Prepare(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {
 	if secrets.NamesProcessor(p.GetGitrepo()) {
 		address, err := s.AddressToRead(p.Gitrepo)
