@@ -39,6 +39,17 @@ func ParseUnset(pointers []string, roots ...string) (Unset, error) {
 	return all, nil
 }
 
+// UnsetOfRow returns the JSON Pointers of an outbox row's unset fields. A row lists them among its protected
+// tags, because a node of 0.7.0 ignores an unknown entry there, but rejects an unknown option.
+func UnsetOfRow(r *messages.RunRequest) (pointers []string) {
+	for _, tag := range r.ProtectedTags {
+		if pointer, ok := strings.CutPrefix(tag, "flow.unset="); ok {
+			pointers = append(pointers, pointer)
+		}
+	}
+	return pointers
+}
+
 // OmitFromArguments removes the unset fields from the values of arguments.
 func (u Unset) OmitFromArguments(a *messages.Arguments) {
 	for i, value := range a.Positional {

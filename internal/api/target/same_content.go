@@ -2,7 +2,9 @@ package target
 
 import (
 	"bytes"
+	"slices"
 
+	"github.com/elasticcode/flow/internal/api/spread"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -10,7 +12,7 @@ import (
 // check the signature, which may have changed since that call.
 func (t *Socket) HasContent(m *messages.RunRequest, content []byte) bool {
 	args, err := argumentsOf(m)
-	if err != nil || t.OmitUnset(m.Unset, args) != nil {
+	if err != nil || t.OmitUnset(slices.Concat(m.Unset, spread.UnsetOfRow(m)), args) != nil {
 		return false
 	}
 	plain := Fingerprint(t.ID, args)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/spread"
 	"github.com/elasticcode/flow/internal/connectors/broker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -103,11 +104,12 @@ func parseOptions(text []byte, r *messages.RunRequest) error {
 		return fmt.Errorf("invalid options: %w", err)
 	}
 	allowed := &messages.RunRequest{Delay: given.Delay, NotBefore: given.NotBefore, Priority: given.Priority, Tags: given.Tags, Policy: given.Policy,
-		RunTags: given.RunTags, ProtectedTags: given.ProtectedTags, Unset: given.Unset}
+		RunTags: given.RunTags, ProtectedTags: given.ProtectedTags}
 	if !proto.Equal(given, allowed) {
-		return errors.New("invalid options: only delay, notBefore, priority, tags, runTags, protectedTags, policy and unset are allowed")
+		return errors.New("invalid options: only delay, notBefore, priority, tags, runTags, protectedTags and policy are allowed")
 	}
 	proto.Merge(r, allowed)
+	r.Unset = spread.UnsetOfRow(r)
 	return nil
 }
 

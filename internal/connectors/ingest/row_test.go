@@ -54,7 +54,7 @@ func TestInvalidRowBecomesADeadLetterWithItsArguments(t *testing.T) {
 func TestUnsetFieldsApplyToARowAndToItsDeadLetter(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		for _, args := range []string{"[1]", "[false]"} {
-			m := row("app.f", args, "{}", `{"unset": ["/args/0/a"]}`)
+			m := row("app.f", args, "{}", `{"protectedTags": ["tenant=a", "flow.unset=/args/0/a"]}`)
 			equal(t, "arguments", formatArguments(w.stream("sql", "*").item(&m, false)), "/args/0/a")
 		}
 	})

@@ -18,7 +18,7 @@ from .._background._group import Group
 from .._durable import _scope
 from .._results._keys import find_call
 from .._results._notebook import LiveTree
-from .._transport import _client, _editions, _encoding, _policy
+from .._transport import _client, _editions, _encoding, _policy, _unset
 from ..errors import FlowError, NotFound, Refused, Timeout
 from ..result import Result
 
@@ -71,11 +71,11 @@ def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> Ro
         raise Refused("a call with transaction= cannot have files or large binary values as arguments; store the data yourself, and pass its location")
     args = "[" + ",".join(positional) + "]"
     kwargs = "{" + ",".join(f"{json.dumps(name)}:{value}" for name, value in named.items()) + "}"
-    columns = {"key": key, "socket": socket, "args": args, "kwargs": kwargs, "options": json.dumps({**options, **extras})}
+    columns = {"key": key, "socket": socket, "args": args, "kwargs": kwargs, "options": json.dumps(_unset.in_row({**options, **extras}))}
     content = (args + kwargs).encode()
     lookup = {"socket": socket, "digest": base64.b64encode(hashlib.sha256(content).digest()[:16]).decode()}
     if fields.get("key"):  # no other call has a random key
-        lookup["call"] = {"positional": positional, "named": named, "order": list(named), **extras} if len(content) <= _MAX_COMPARED else {}
+        lookup["call"] = {"positional": positional, "named": named, "order": list(named), **_unset.in_row(extras)} if len(content) <= _MAX_COMPARED else {}
     return Row(columns, lookup, len(content) + len(columns["options"]))
 
 

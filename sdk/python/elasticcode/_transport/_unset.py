@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 FIELD = "unset"  # of a request
+_TAG = "flow.unset="  # as in internal/api/spread/unset.go
 
 
 class _Name(str):
@@ -34,6 +35,17 @@ def pointers(value: Any, pointer: str) -> Iterator[str]:
             yield below(pointer, key)
         elif isinstance(part, (dict, list)):
             yield from pointers(part, below(pointer, key))
+
+
+def in_row(request: dict[str, Any]) -> dict[str, Any]:
+    """Returns an outbox row's options, with the unset fields among the protected tags.
+
+    A node of 0.7.0 rejects a row with an unknown option, but ignores a protected tag that the call does not have.
+    """
+    options = dict(request)
+    if unset := options.pop(FIELD, ()):
+        options["protectedTags"] = [*options.get("protectedTags", ()), *(_TAG + pointer for pointer in unset)]
+    return options
 
 
 def below(pointer: str, key: Any) -> str:

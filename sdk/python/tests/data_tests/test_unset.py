@@ -39,7 +39,9 @@ class UnknownEdition(WithFakeNode):
         connection = Connection()
         Socket("users.update").options(transaction=connection).enqueue(*a, **k)
         (row,) = connection.rows
-        return row["args"], row["kwargs"], json.loads(row["options"]).get("unset")
+        options = json.loads(row["options"])
+        self.assertLessEqual(set(options), {"protectedTags"})  # a node of 0.7.0 rejects an option that it does not know
+        return row["args"], row["kwargs"], [tag.split("flow.unset=")[1] for tag in options.get("protectedTags", ())] or None
 
     def test_a_row_names_the_unset_fields(self) -> None:
         self.assertEqual(self.row(1, EVE, patch=EVE), (f"[1,{FULL}]", f'{{"patch":{FULL}}}', ["/args/1/e~1mail", "/kwargs/patch/e~1mail"]))
