@@ -45,6 +45,7 @@ scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope"
 step_parent: ContextVar[str] = getattr(_runner(), "step_parent", None) or ContextVar("step_parent", default="")  # its seed
 method_of_job: ContextVar[Any] = getattr(_runner(), "method_of_job", None) or ContextVar("method_of_job", default=None)  # see _durable._pool_jobs
 bound_tags: ContextVar[Any] = getattr(_runner(), "bound_tags", None) or ContextVar("bound_tags", default=None)  # overrides call_tags()
+in_batch: ContextVar[bool] = getattr(_runner(), "in_batch", None) or ContextVar("in_batch", default=False)  # the code works for several calls
 marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
 registered_types: dict[type, Any] = getattr(_runner(), "registered", {})
 warned: set[str] = getattr(_runner(), "warned", set())

@@ -199,6 +199,11 @@ class _Methods:
 _MAX_PROGRESS = 4 << 10  # bytes of a report's message and data
 
 
+def _check_outside_batch(what: str) -> None:
+    if _worker.in_batch.get():
+        raise Refused(f"{what} not available in a @batched function, because it works for several calls; return the data, and let each caller store its own")
+
+
 def _progress_details(message: str, data: Any) -> bytes:
     """Encodes a report's data and message for the worker."""
     if not isinstance(message, str):
@@ -413,7 +418,7 @@ class Call:
         if not (done >= 0 and total >= 0):
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")
         details = b"" if message == "" and data is None else _progress_details(message, data)
-        if not getattr(_scope.current.get(), "replaying", False) and self._is_current():
+        if not getattr(_scope.current.get(), "replaying", False) and self._is_current() and not _worker.in_batch.get():
             _worker.report_progress(int(done), int(total), details)
 
     @_in_own_call
@@ -450,6 +455,7 @@ class Call:
         if (running := _scope.current.get()) is not None and running.durable:
             raise Refused("a @durable function cannot store an artifact (an output file); call a @task function that stores it")
         self._check_current()
+        _check_outside_batch("artifacts are")
         add_artifact(name, value, _local_artifacts.get())
 
     @_in_own_call
@@ -494,6 +500,7 @@ class Call:
 
     def _checkpoints(self, what: str = "checkpoints are") -> _worker.Appender:
         self._check_current()
+        _check_outside_batch(what)
         if _local.get() is not None:
             return _local_checkpoints.get()
         found = _worker.appender()
@@ -575,9 +582,7 @@ class Call:
 
     @_in_own_call
     def uuid(self) -> UUID:
-        """In a durable function, returns a new UUID. A replay returns the same value. The value is predictable, so do
-        not use it as a secret.
-        """
+        """In a durable function, returns a new UUID. A replay returns the same value."""
         from uuid import UUID  # slow to import
 
         return UUID(bytes=execution("uuid()").derive(b"uuid")[:16], version=4)

@@ -93,8 +93,39 @@ async def render(name):
     return [file, os.fspath(file)]
 """
 
+PRIVATE = """
+import logging
+from elasticcode import Refused, batched, this_call
+
+@batched(size=2, wait="1h")
+async def _score(names):
+    print("printed", names)
+    logging.warning("logged %s", names)
+    this_call().progress(1, message=str(names))
+    refusals = []
+    for store in (lambda: this_call().artifact("names.txt", str(names).encode()), lambda: this_call().emit(names), lambda: this_call().checkpoint(names)):
+        try:
+            store()
+        except Refused as error:
+            refusals.append(str(error))
+    return [refusals] * len(names)
+
+async def score(name):
+    refusals = await _score(name)
+    print("scored", name)
+    this_call().artifact("name.txt", name.encode())
+    return refusals
+"""
+
 
 class InWorker(Deployment):
+    def test_no_caller_gets_the_output_of_a_batch(self):
+        self.commit({"private.py": PRIVATE})
+        self.flowcli("spawn", "-g", ".", "-w", "2", "--call-cpus", "0.01")
+        for name, call in [(name, Socket("private.score").submit(name)) for name in ("ada", "bob")]:
+            self.assertEqual(["not available in a @batched function" in refusal for refusal in call.get(120)], [True] * 3)
+            self.assertEqual((self.flowcli("logs", call.id).split(), list(call.artifacts), call.progress.message), (["scored", name], ["name.txt"], ""))
+
     def test_the_files_of_a_batch_exist_until_its_last_call_ends(self):
         self.commit({"files.py": FILES})
         self.flowcli("spawn", "-g", ".", "-w", "4", "--call-cpus", "0.01")

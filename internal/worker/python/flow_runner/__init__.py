@@ -30,6 +30,7 @@ check_request: Callable[[], None] | None = None  # raises if the running call ma
 check_owner: Callable[[str], None] | None = None  # Ownership.check, if calls share the process
 forked_worker = 0  # the process ID of a worker that was forked from a template
 debugged = False  # the worker runs under `flowcli dev --debug`
+in_batch: ContextVar[bool] = ContextVar("in_batch", default=False)  # see elasticcode._worker
 batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files
 
 # The package elasticcode sets this hook when a function first submits a call. It waits until the running call's

@@ -96,7 +96,6 @@ class _Batcher:
                 batch.append(request)
         if not batch:
             return
-        # The context sends the function's output to the log of the batch's first call.
         task = self._task = batch[0].context.run(self.loop.create_task, self._run(batch))
         task.add_done_callback(lambda _: self._finish(batch, task))
         callers = asyncio.gather(*(request.future for request in batch), return_exceptions=True)
@@ -105,6 +104,7 @@ class _Batcher:
     async def _run(self, batch: list[_Request]) -> list[Any]:
         _scope.current.set(None)  # the batch is not part of its first caller's transaction
         _tagging.replace(_tagging.NONE)  # its callers can belong to different tenants
+        _worker.in_batch.set(_worker.is_strict())  # so no caller gets its output, except in a commit from before 0.8.0
         with _worker.share_directory([request.context for request in batch]):
             return await self._call([request.item for request in batch])
 
