@@ -49,3 +49,36 @@ func BenchmarkWriteWithUnmarshalJSON(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkStateCheck compares what a method does with its state, and the check that a strict commit adds.
+func BenchmarkStateCheck(b *testing.B) {
+	type table struct{ Rows []priceRow }
+	for _, rows := range []int{10, 500, 5000} {
+		text := priceListJSON(rows)
+		load := func(b *testing.B) *state {
+			s, err := loadState(noBlobs{}, reflect.TypeFor[table](), text, false)
+			if err != nil {
+				b.Fatal(err)
+			}
+			return &s
+		}
+		b.Run("method/"+strconv.Itoa(rows), func(b *testing.B) {
+			for range b.N {
+				s := load(b)
+				s.value.(*table).Rows[0].N++
+				if _, err := s.changed(noBlobs{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		b.Run("check/"+strconv.Itoa(rows), func(b *testing.B) {
+			value := reflect.ValueOf(load(b).value)
+			b.ResetTimer()
+			for range b.N {
+				if field := (referenceSet{}).repeated(value, "table"); field != "" {
+					b.Fatal(field)
+				}
+			}
+		})
+	}
+}

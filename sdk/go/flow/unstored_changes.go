@@ -56,7 +56,7 @@ type reference struct {
 
 // repeated adds the structs, maps and slices in a value, and returns the field of one that the set already has.
 func (s referenceSet) repeated(v reflect.Value, field string) (found string) {
-	if !v.IsValid() || v.Type().Size() == 0 || encodesItself(v.Type()) {
+	if isScalar(v.Kind()) || v.Type().Size() == 0 || encodesItself(v.Type()) {
 		return ""
 	}
 	visit := func(inner reflect.Value, name string) {
@@ -72,6 +72,9 @@ func (s referenceSet) repeated(v reflect.Value, field string) (found string) {
 			return field
 		}
 		for i := range v.NumField() {
+			if isScalar(v.Field(i).Kind()) {
+				continue
+			}
 			if f := v.Type().Field(i); (f.IsExported() || f.Anonymous) && f.Tag.Get("json") != "-" {
 				visit(v.Field(i), v.Type().Name()+"."+f.Name)
 			}
@@ -100,6 +103,9 @@ func (s referenceSet) add(v reflect.Value) (isNew bool) {
 	isNew, s[r] = !s[r], true
 	return isNew
 }
+
+// isScalar reports whether a kind cannot refer to other values. That includes reflect.Invalid.
+func isScalar(k reflect.Kind) bool { return k <= reflect.Complex128 || k == reflect.String }
 
 func encodesItself(t reflect.Type) bool {
 	p := reflect.PointerTo(t)

@@ -23,8 +23,8 @@ const (
 	nextMethod // of the actor, which cannot run without its state
 )
 
-// checkValue reports what JSON changes in a value. Outside an actor's data, most findings are warnings,
-// because the reader may not need that part.
+// checkValue refuses a value that JSON would change. What a type's own JSON methods write for another
+// program is their author's choice, and gets only a warning.
 func checkValue(blobs blobStore, by reader, what string, v any, text raw) error {
 	found, _ := schema.Losses(v, text)
 	return reportFindings(blobs, by, what, v, text, found)
@@ -41,11 +41,11 @@ func reportFindings(blobs blobStore, by reader, what string, v any, text raw, fo
 			return rejectf(ErrBadResult, "cannot encode %s: %s", what, f.Text)
 		case f.Kind == schema.Unreadable && unreadable != nil && by == nextMethod:
 			return rejectf(ErrBadResult, "%s could not be loaded again (%v): %s", what, unreadable, f.Text)
-		case f.Kind == schema.Changed && (by == sameActor || by == nextMethod), f.Kind == schema.Nanoseconds && by == anyLanguage:
+		case f.Kind == schema.Changed, f.Kind == schema.Rewritten && by != anyLanguage, f.Kind == schema.Nanoseconds && by == anyLanguage:
 			if err := reportLoss(blobs, what, f.Text); err != nil {
 				return err
 			}
-		case f.Kind == schema.Changed, f.Kind == schema.Unreadable && unreadable != nil:
+		case f.Kind == schema.Rewritten, f.Kind == schema.Unreadable && unreadable != nil:
 			blobs.warn(what, f.Text)
 		}
 	}

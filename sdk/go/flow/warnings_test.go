@@ -75,6 +75,46 @@ func TestANewCommitRefusesADurationThatLeavesTheProgram(t *testing.T) {
 	}
 }
 
+// masked writes no digits of its number.
+type masked struct{ Number string }
+
+func (masked) MarshalJSON() ([]byte, error) { return []byte(`{"Number":"***"}`), nil }
+
+func TestANewCommitRefusesAValueThatWouldLoseAPart(t *testing.T) {
+	type quote struct {
+		SKU   string
+		cents int
+	}
+	type cached struct {
+		SKU   string
+		cents int `json:"-"`
+	}
+	type stamped struct {
+		time.Time
+		Note string
+	}
+	for _, c := range []struct {
+		value             any
+		forOthers, forOwn string // in the errors; empty if the value is accepted
+	}{
+		{&quote{"tea", 500}, "quote.cents is unexported", "quote.cents is unexported"},
+		{&[]string{"\xff"}, "not valid UTF-8", "not valid UTF-8"},
+		{&stamped{time.Unix(1, 0).UTC(), "late"}, "has or embeds", "has or embeds"},
+		{&masked{"4242"}, "", "has or embeds"},
+		{&quote{SKU: "tea"}, "", ""},
+		{&cached{"tea", 500}, "", ""},
+	} {
+		for by, want := range map[reader]string{anyLanguage: c.forOthers, sameProgram: c.forOwn} {
+			if _, err := encodeFor(by, strictAttempt(), "it", c.value, maxValue); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("%T for reader %d: got %v, want %q", c.value, by, err, want)
+			}
+			if _, err := encodeFor(by, quietAttempt(), "it", c.value, maxValue); err != nil {
+				t.Errorf("%T in a commit of 0.7.0: got %v", c.value, err)
+			}
+		}
+	}
+}
+
 func TestANewCommitDeclaresNoDurationInInputsOrResults(t *testing.T) {
 	type job struct{ Wait time.Duration }
 	type own time.Duration

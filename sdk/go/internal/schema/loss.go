@@ -14,6 +14,7 @@ type LossKind int
 // The kinds of findings.
 const (
 	Changed       LossKind = iota // it arrives with another value
+	Rewritten                     // its type's own JSON methods give it another value
 	Unreadable                    // it probably does not decode into its own type
 	OpaqueMessage                 // it is a protobuf message whose content is lost
 	Nanoseconds                   // it is a time.Duration, which other languages misread
@@ -156,10 +157,27 @@ func (s *search) readBack(v reflect.Value, place string, depth int) {
 	if DecodeValid(text, got.Interface()) != nil {
 		s.add(Unreadable, place, t, unreadable+codecHint())
 	} else if field, differs := difference(v, got.Elem(), place, map[visited]bool{}); differs {
-		s.add(Changed, field, t, " would arrive with another value, because of the JSON methods that "+t.String()+" has or embeds"+codecHint())
+		kind := Rewritten
+		if embedsMarshaler(t) {
+			kind = Changed
+		}
+		s.add(kind, field, t, " would arrive with another value, because of the JSON methods that "+t.String()+" has or embeds"+codecHint())
 	} else if depth == 0 && v.CanAddr() {
 		s.decoded = got.Interface()
 	}
+}
+
+// embedsMarshaler reports whether a struct may have inherited a marshal method that ignores its other fields.
+func embedsMarshaler(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct || t.NumField() < 2 {
+		return false
+	}
+	for i := range t.NumField() {
+		if f := t.Field(i); f.Anonymous && planOf(Indirect(f.Type)).marshals {
+			return true
+		}
+	}
+	return false
 }
 
 // DecodeValid decodes JSON that is known to be valid. It saves the two scans of an object that

@@ -11,6 +11,7 @@ from binascii import a2b_base64, b2a_base64
 from contextlib import suppress
 from importlib import import_module
 
+from .._worker import is_strict
 from ._comparison import check_unchanged
 from ._tags import is_a, mark
 
@@ -106,6 +107,7 @@ def _write_table(table: Any, rows: str = "") -> tuple[str, list[memoryview]]:
             raise ValueError("cannot send a pandas column with categories that are intervals or periods; pass labels= to pandas.cut(), or convert the column with astype(str)")
     if frame is not None:
         check_unchanged(frame, table, _to_pandas)
+        _check_labels(frame, table)
     if rows:
         table = table.replace_schema_metadata({**table.schema.metadata, _ROWS: _ROWS + b"=" + b2a_base64(zlib.compress(rows.encode(), 1))})
     table = table.unify_dictionaries()  # the file format allows one dictionary for each column
@@ -166,12 +168,27 @@ def _read_table(data: Any) -> Any:
     return table
 
 
+def _check_labels(frame: Any, table: Any) -> None:
+    """Refuses column labels and names of axes that would arrive as strings, except in a commit from before 0.8.0."""
+    names = [*frame.index.names, *frame.columns.names]
+    if frame.columns.inferred_type == "string" and all(name is None or isinstance(name, str) for name in names) or not is_strict():
+        return
+    restored = _with_labels(_to_pandas(table.slice(0, 0)), table)
+    if not frame.columns.equals(restored.columns):
+        raise ValueError("cannot send a pandas table whose column labels have mixed types or come from pandas.cut(); convert them with rename(columns=str)")
+    if not all(name is None or name == arrived for name, arrived in zip(names, [*restored.index.names, *restored.columns.names])):
+        raise ValueError("cannot send a pandas table with an index whose name is not a string; change the name with rename_axis()")
+
+
 def _read_frame(data: Any) -> Any:
     _package("pandas")
     with suppress(ImportError):  # registers intervals and periods, which pandas otherwise does only when it writes them
         import_module("pandas.core.arrays.arrow.extension_types")
     table = _read_table(data)
-    frame = _to_pandas(table).copy()  # without the copy, some columns are read-only
+    return _with_labels(_to_pandas(table).copy(), table)  # without the copy, some columns are read-only
+
+
+def _with_labels(frame: Any, table: Any) -> Any:
     if labels := (table.schema.metadata or {}).get(_LABELS):
         frame.columns = _read_table(a2b_base64(labels)).to_pandas().index
     return frame

@@ -113,7 +113,7 @@ class Shared:
 
     def test_unusual_labels_and_columns_arrive_equal(self):
         days = pd.date_range("2020", periods=2)
-        labels = [[False, True], pd.CategoricalIndex(["b", "a"], name="kind"), pd.interval_range(0, 2), days.date, days.to_period(), [0.5, 1.5], [["n", "n"], [False, True]]]
+        labels = [[False, True], pd.CategoricalIndex(["b", "a"], name="kind"), pd.interval_range(0, 2), days.date, days.to_period(), [0.5, 1.5], [["n", "n"], [False, True]], ["a", "0"], [7, 0]]
         values = [pd.Series([1, 2], days.to_period()), pd.Series([2**62 + 1, None], dtype=object), pd.Series([1], name=("a", 1))]
         for n, value in enumerate(values + [pd.DataFrame([[1, 2]], columns=each) for each in labels]):
             with self.subTest(n):
@@ -221,6 +221,9 @@ class Shared:
             (pd.DataFrame({"mixed": [1, "a"]}), "column mixed"),
             (pd.DataFrame([[1, 2]], columns=["a", "a"]), "Duplicate column"),
             (pd.cut(pd.Series([1, 5]), 2), "pass labels="),
+            (pd.DataFrame([[1, 2]], columns=["a", 0]), r"rename\(columns=str\)"),
+            (pd.DataFrame([[1, 2]], columns=pd.cut([1, 5], 2)), r"rename\(columns=str\)"),
+            (pd.DataFrame([[1, 2], [3, 4], [9, 9]]).set_index(0), "rename_axis"),
         ):
             self.assertRaisesRegex(Refused, cause, Socket("functions.echo"), blob(value))
         self.assertRaisesRegex(TypeError, "MaskedArray", blob, np.ma.array([1]))
