@@ -141,11 +141,23 @@ class Channel(virtual.Channel):
             if settings.get("processor") in processors and found["name"] == prefix + _messages.socket_name(prefix, queue, settings.get("function", "")):
                 yield found["name"]
 
+    def _any_task(self) -> tuple[str, str]:
+        """Returns a queue, and a Celery task that is deployed for it."""
+        processors = {found[field] for found in self._processors() for field in ("id", "name")}
+        for found in _objects("KIND_SOCKET"):
+            settings, name = found["socket"], found["name"].removeprefix(self._prefix)
+            queue, task = name.removesuffix("." + settings.get("function", "")), settings.get("function", "")
+            if settings.get("processor") in processors and queue != name:
+                return queue, task
+        raise Refused("cannot revoke a task that has not been published, because no Celery application is deployed or visible to this user")
+
     def _control(self, command: dict[str, Any]) -> None:
         method, arguments = command["method"], command["arguments"]
         if method == "revoke":
             ids = arguments["task_id"]
             for task_id in ids if isinstance(ids, (list, tuple, set)) else [ids]:
+                if not _cancellation.is_published(task_id):
+                    _cancellation.revoke_unpublished(self._prefix, task_id, *self._any_task())
                 _cancellation.revoke(self._prefix, task_id, bool(arguments.get("terminate")))
             answer = {"ok": f"tasks {ids} flagged as revoked"}
         elif method == "ping":

@@ -35,8 +35,18 @@ def revoke(prefix: str, task_id: str, terminate: bool) -> None:
         _send_revoked(prefix, call, terminate)
 
 
+def is_published(task_id: str) -> bool:
+    return _latest(_messages.tag("celery_id", task_id)) is not None
+
+
+def revoke_unpublished(prefix: str, task_id: str, queue: str, task: str) -> None:
+    """Records the revocation of a later step of a canvas, in the tag of an empty call. Any deployed task can carry it."""
+    message = {"skip": True, "headers": {"task": task, "id": task_id}, "properties": {"delivery_info": {"routing_key": queue}}}
+    _messages.send(prefix, message, _client.new_key(), _PRIORITY, [_messages.tag(_REVOKED_TAG, task_id)])
+
+
 def is_revoked(task_id: str) -> bool:
-    """Reports whether a task was revoked while an earlier attempt was running."""
+    """Reports whether a task was revoked while an earlier attempt was running, or before it was published."""
     return _latest(_messages.tag(_REVOKED_TAG, task_id)) is not None
 
 

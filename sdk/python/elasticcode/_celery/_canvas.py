@@ -13,11 +13,13 @@ from typing import Any
 from celery import _state, signals
 
 _FIELD = "known"  # of a message, beside its headers, so that tasks do not see it
+FOLLOWS = "follows"  # of a message whose ID may have been known, and revoked, before it was published
 _OPTIONS = ("link", "link_error", "chain", "chord")  # the options of a signature that contain signatures
 _PARTS = ("tasks", "header", "body")  # the same for the keyword arguments of a chain, group or chord
 
 _publishing: ContextVar[tuple[str, list[str]]] = ContextVar("publishing", default=("", []))  # a task's ID, and its later tasks
 _inherited: set[str] = set()  # from the message that this worker runs
+_has_followers = False  # that message has later tasks
 
 
 def has_code(task: str) -> bool:
@@ -26,8 +28,10 @@ def has_code(task: str) -> bool:
     return task in _inherited or any(task in app._tasks for app in _state._get_active_apps())
 
 
-def inherit(message: Mapping[str, Any]) -> None:
-    """Notes the message that this worker is about to run."""
+def inherit(message: Mapping[str, Any], context: Any) -> None:
+    """Notes the message that this worker is about to run. context is its task's request."""
+    global _has_followers
+    _has_followers = bool(context.chain or context.chord or context.callbacks or context.errbacks) or message["headers"]["task"] == "celery.chord_unlock"
     _inherited.clear()
     _inherited.update(message.get(_FIELD, ()))
 
@@ -37,6 +41,8 @@ def annotate(message: dict[str, Any]) -> None:
     task_id, names = _publishing.get()
     if names and task_id == message["headers"].get("id"):
         message[_FIELD] = names
+    if _has_followers:
+        message[FOLLOWS] = True
 
 
 def _note(sender: str, body: Any, headers: Mapping[str, Any], **_: Any) -> None:

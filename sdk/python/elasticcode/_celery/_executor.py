@@ -38,18 +38,19 @@ class Executor:
         """Returns the representation of the task's result, or raises its exception."""
         if message.get("skip"):
             return "skipped"
-        _canvas.inherit(message)
         message["headers"] = json.loads(json.dumps(message["headers"]))  # restores dates and other tagged values
         if repeated := _messages.is_repeated():
             message["properties"]["delivery_info"]["redelivered"] = True
         request = self._request(message)
+        _canvas.inherit(message, request._context)
         self._error = self._result = None
         if failure := message.get("failed"):
             self._error = exceptions.WorkerLostError(failure)
             request.task.backend.mark_as_failure(request.id, self._error, request=request._context, store_result=request.store_errors)
             raise self._error
         is_retry = message["headers"].get("retries") or message["properties"]["delivery_info"].get("redelivered")
-        if reason := message.get("revoked") or (is_retry and _cancellation.is_revoked(request.id) and "revoked"):
+        may_be_revoked = is_retry or message.get(_canvas.FOLLOWS)
+        if reason := message.get("revoked") or (may_be_revoked and _cancellation.is_revoked(request.id) and "revoked"):
             terminated = reason == "terminated"
             request._announce_revoked(reason, terminated, signal.SIGTERM if terminated else None, False)
             return "revoked"

@@ -23,7 +23,7 @@ sys.path[:0] = [str(ROOT / "sdk/python"), str(PROJECT)]
 sys.path.append(str(ROOT / "sdk/python/tests"))
 
 import shop  # noqa: E402
-from celery import Celery, beat, chord, exceptions, group, schedules  # noqa: E402
+from celery import Celery, beat, chain, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from deployment import BIN  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
@@ -545,6 +545,16 @@ class Control(unittest.TestCase):
         (running.events / f"release-{result.id}").touch()
         self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
         self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+
+    def test_revoke_stops_a_later_step_of_a_canvas(self):
+        for join in (chain, lambda first, last: chord([first], last)):
+            first = shop.returns_when_released.s()
+            release = running.events / f"release-{first.freeze().id}"
+            result = join(first, shop.add.si(1, 2)).delay()
+            result.revoke()
+            release.touch()
+            self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
+            recorded(f"revoked-{result.id}-False")
 
     def test_a_call_that_flow_cancels_is_revoked(self):
         alone, members = shop.add.apply_async((1, 2), countdown=3600), group([shop.add.s(1, 2).set(countdown=3600)]).delay()

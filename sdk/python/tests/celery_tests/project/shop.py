@@ -162,6 +162,12 @@ def retries_when_released(self):
     raise self.retry(countdown=0)
 
 
+@app.task(bind=True)
+def returns_when_released(self):
+    while not Path(os.environ["SHOP_EVENTS"], f"release-{self.request.id}").exists():
+        time.sleep(0.02)
+
+
 leaked = []
 
 
