@@ -56,7 +56,7 @@ func DecodeFunctions(m Module, read func() ([]byte, error)) (functions []*messag
 		return nil, "", messages.Errorf(messages.Unavailable, "read module", m.Name, "%v", errors.Join(errors.New("internal error: the list of the module's functions is not valid JSON"), err))
 	}
 	for _, f := range found.Functions {
-		if f.Hook && m.Table != nil { // without a table, hooks do not run and are ordinary functions
+		if f.Hook && (m.Table != nil || m.Edition >= 3) { // otherwise hooks do not run and are ordinary functions
 			continue
 		}
 		if f.Mistyped != "" && m.Edition >= 2 {

@@ -2,6 +2,7 @@
 
 import contextlib
 import importlib.util
+import json
 import os
 import shutil
 import sqlite3
@@ -92,6 +93,8 @@ INSTALLED_APPS = [__package__ + ".orders"]
 DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": BASE_DIR / "db.sqlite3"}}
 """
 
+READ_ONLY_SETTINGS = SETTINGS + "DATABASES['default']['NAME'] = f'file:{BASE_DIR}/db.sqlite3?mode=ro'\n"
+
 CELERY = """import elasticcode.celery
 from celery import Celery
 
@@ -110,6 +113,14 @@ HOTFIXES = {
 }
 
 WHERE = "import os\ndef where():\n    return [os.environ.get('FLOW_PROJECT'), os.environ.get('FLOW_EDITION'), sorted(os.listdir())]\n"
+AROUND = """import { aroundCall } from "elasticcode";
+let entered = 0;
+aroundCall((_, next) => (entered++, next()));
+/** @actor */
+export class Box {
+  hooks() { return entered; }
+}
+"""
 HOOKED = "from elasticcode import on_start\n_ran = []\n@on_start\ndef hook():\n    _ran.append(1)\ndef ran():\n    return len(_ran)\n"
 
 
@@ -185,9 +196,16 @@ class EveryFeature(Project):
     @unittest.skipUnless(importlib.util.find_spec("django"), "SKIPPED: Django is not installed; run make frameworks")
     def test_django(self):
         packages = Path(importlib.util.find_spec("django").origin).parents[1]
-        in_dev, in_spawn = self.check("site1", 'django = "site1.settings"', "--env", f"PYTHONPATH={packages}")
-        self.assertNotIn("warning", in_dev)
-        self.assertIn("the SQLite file of the database 'default' is inside the node's checkout", in_spawn)
+        flags = "--env", f"PYTHONPATH={packages}"
+        self.assertNotIn("warning", "".join(self.check("site1", 'django = "site1.settings"', *flags)))
+        problem = "the SQLite file of the database 'default' is inside the node's checkout"
+        for settings, error in (
+            (SETTINGS, problem),
+            (SETTINGS + "DATABASES['default']['NAME'] = f'file:{BASE_DIR}/db.sqlite3?cache=shared'", problem),
+            (READ_ONLY_SETTINGS + "MEDIA_ROOT = BASE_DIR / 'media'", "MEDIA_ROOT is inside the node's checkout"),
+        ):
+            self.commit({"site1/settings.py": settings})
+            self.assertIn(error, self.flowcli("spawn", *flags, fails=True))
 
     def check(self, package, choice, *flags):
         """Uses every feature under dev and after spawn. Returns the notes of both commands."""
@@ -212,7 +230,7 @@ class EveryFeature(Project):
             until("reloaded")
             self.assertEqual(self.socket("variable")("COLOUR"), "blue")
 
-        self.commit({".env": "COLOUR=green\n"})
+        self.commit({".env": "COLOUR=green\n", f"{package}/settings.py": READ_ONLY_SETTINGS})
         in_spawn = self.spawn("--env-file", ".env", *flags)
         self.use("bob", "two", "green")
         self.assertEqual(self.cart("ada").total(), 3)
@@ -223,6 +241,8 @@ class EveryFeature(Project):
         self.assertEqual(self.cart("ada").add(1), 13)
         self.assertEqual(self.flowcli("task", "code", f"{self.module}.version").strip(), HOTFIXES["version"])
         self.assertEqual(retries(f"{self.module}.version"), 2)
+        self.commit({code: TASKS.replace('"one"', '"three"')})
+        self.assertRegex(self.flowcli("spawn", *flags, fails=True), "changes the function .*version, but its override would keep running")
         self.flowcli("task", "code", f"{self.module}.version", "--remove")
         self.assertEqual(self.socket("version")(), "two")
         return in_dev, in_spawn
@@ -279,9 +299,32 @@ class Table(Project):
         self.assertEqual((Socket("editions.where")()[:2], edition("editions.where")), (["1", None], 1))
         self.assertRaises(NotFound, edition, "editions.missing")
 
-    def test_a_module_runs_hooks_only_with_the_table(self):
+    def test_a_module_runs_hooks_without_a_table(self):
+        self.commit({"plain.py": HOOKED})
+        self.assertEqual(self.flowcli("spawn", "-g", ".").split(), ["plain.ran"])
+        self.assertEqual(Socket("plain.ran")(), 1)
+
+    def test_hooks_enclose_the_methods_of_node_without_a_table(self):
+        self.commit({"around.mjs": AROUND})
+        self.flowcli("spawn", "-g", ".")
+        self.assertEqual(Actor("around.Box", "a").hooks(), 1)
+
+    def test_a_compose_file_hides_no_commit_behind_an_override(self):
+        def compose(commit, **options):
+            processor = {"gitrepo": self.repository.as_uri(), "module": "hidden", "commit": commit, "code": {"f": "def f(): return 2"}}
+            return self.flowcli("compose", "apply", "-", "--yes", input=json.dumps({"processors": [processor]}), **options)
+
+        def commit(text):
+            self.commit({"hidden.py": text})
+            return subprocess.run(["git", "rev-parse", "HEAD"], cwd=self.repository, text=True, stdout=subprocess.PIPE, check=True).stdout.strip()
+
+        compose(commit("def f(): return 1\n"))
+        compose(commit("def f(): return 1\ndef g(): pass\n"))
+        self.assertIn("its override would keep running", compose(commit("def f(): return 3\n"), fails=True))
+
+    def test_edition_1_runs_hooks_only_with_the_table(self):
         self.commit({"hooked.py": HOOKED})
-        self.assertCountEqual(self.flowcli("spawn", "-g", ".").split(), ["hooked.hook", "hooked.ran"])
+        self.assertCountEqual(self.flowcli("spawn", "-g", ".", "--edition", "1").split(), ["hooked.hook", "hooked.ran"])
         self.assertEqual(Socket("hooked.ran")(), 0)
         self.commit(table())
         self.assertEqual(self.flowcli("spawn", "--prune").split(), ["hooked.ran"])

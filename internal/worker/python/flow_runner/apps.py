@@ -38,6 +38,7 @@ class App:
         self.starts: list[Callable[[], object]] = []  # the loader's callbacks for each forked worker
         self.prefix: str = hello.get("app_prefix", "")
         self.external = "external" in hello
+        self.is_local = "local" in hello  # flowcli runs it on the user's machine
         self.paths: list[str] = hello["paths"]
         self.around: list[Callable[..., Any]] = []  # a loader's own hooks for marked functions, which enclose the user's
         self.around_async: list[Callable[..., Any]] = []  # the same for coroutines and async generators

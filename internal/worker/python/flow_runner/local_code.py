@@ -9,6 +9,7 @@ import traceback
 
 from . import parser
 from .apps import App
+from .bundled._values import _edition
 from .failures import OWN
 from .functions import Function
 from .module_manifest import describe_module
@@ -46,7 +47,7 @@ def module_manifest(code: Module) -> bytes:
     """Returns the manifest of a single module. As on a node, the parser finds the functions, and the import completes them."""
     with open(code.module.__file__ or "", "rb") as source:
         parsed = [f for f in parser.functions(source.read()) if "settings" in f]  # the others stand for inherited methods
-    functions = {f["name"]: f["settings"] for f in parsed if not (f.get("hook") and has_table())}
+    functions = {f["name"]: f["settings"] for f in parsed if not (f.get("hook") and (has_table() or _edition.own() >= 3))}
     imported = json.loads(describe_module(code.module))
     for f in imported["functions"]:
         name = f["name"]
