@@ -113,7 +113,17 @@ class Shared:
 
     def test_unusual_labels_and_columns_arrive_equal(self):
         days = pd.date_range("2020", periods=2)
-        labels = [[False, True], pd.CategoricalIndex(["b", "a"], name="kind"), pd.interval_range(0, 2), days.date, days.to_period(), [0.5, 1.5], [["n", "n"], [False, True]], ["a", "0"], [7, 0]]
+        labels = [
+            [False, True],
+            pd.CategoricalIndex(["b", "a"], name="kind"),
+            pd.interval_range(0, 2),
+            days.date,
+            days.to_period(),
+            [0.5, 1.5],
+            [["n", "n"], [False, True]],
+            ["a", "0"],
+            [7, 0],
+        ]
         values = [pd.Series([1, 2], days.to_period()), pd.Series([2**62 + 1, None], dtype=object), pd.Series([1], name=("a", 1))]
         for n, value in enumerate(values + [pd.DataFrame([[1, 2]], columns=each) for each in labels]):
             with self.subTest(n):
