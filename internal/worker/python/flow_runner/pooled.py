@@ -21,11 +21,11 @@ import flow_runner
 
 from .admission import INTERVAL, Admission
 from .attempts import Attempt, is_success
-from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner, Target
+from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner, Target, send_shared_output
 from .contexts import claim_locals, claim_shareable_locals
 from .functions import is_coroutine
 from .instances import forget
-from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, OUTPUT, OUTPUT_FRAME, SEND_LOCK, TREE, send, write_all
+from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, SEND_LOCK, TREE, send, write_all
 from .results import PLAIN, BadResult
 from .tags import split_tags
 from .threads import Interruption, Threads, interrupt
@@ -39,7 +39,6 @@ if TYPE_CHECKING:
 
 QUICK = 200_000  # nanoseconds below which a call cannot have waited
 PROMPT_WRITES = 100  # in each OUTPUT_INTERVAL
-MAX_OUTPUT = 1 << 20  # bytes in one output frame
 MAX_TARGETS = 1024  # that are cached
 SEQ_SIZE = BEGUN_FRAME.size - 4
 
@@ -189,10 +188,7 @@ class PooledRunner(ConcurrentRunner):
 
     def send_strays(self) -> None:
         while self.strays:
-            text = b"".join([self.strays.popleft() for _ in range(len(self.strays))])
-            for at in range(0, len(text), MAX_OUTPUT):
-                part = text[at : at + MAX_OUTPUT]
-                send(OUTPUT_FRAME.pack(1 + len(part), OUTPUT) + part)
+            send_shared_output(b"".join([self.strays.popleft() for _ in range(len(self.strays))]))
 
     def stop_diverting(self) -> None:
         for stream in self.streams:
