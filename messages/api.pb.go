@@ -20820,6 +20820,8 @@ type ComposeRequest struct {
 	Read string `protobuf:"bytes,8,opt,name=read,proto3" json:"read,omitempty"`
 	// If true, deploys new code even if it would misread stored values or the arguments of queued calls.
 	AcceptChanges bool `protobuf:"varint,29,opt,name=accept_changes,json=acceptChanges,proto3" json:"accept_changes,omitempty"`
+	// The values of `Processor.upload`, by processor name, for the repositories that the changes read.
+	Uploads       map[string]string `protobuf:"bytes,130,rep,name=uploads,proto3" json:"uploads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -20915,6 +20917,13 @@ func (x *ComposeRequest) GetAcceptChanges() bool {
 		return x.AcceptChanges
 	}
 	return false
+}
+
+func (x *ComposeRequest) GetUploads() map[string]string {
+	if x != nil {
+		return x.Uploads
+	}
+	return nil
 }
 
 type ComposePlan struct {
@@ -22292,6 +22301,168 @@ func (x *CommitFilesResponse) GetCommit() string {
 	return ""
 }
 
+type PrepareUploadRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the processor that will run the commit. It need not exist yet.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The `file://` address of the repository.
+	Gitrepo string `protobuf:"bytes,2,opt,name=gitrepo,proto3" json:"gitrepo,omitempty"`
+	// The processor's `branch`.
+	Branch string `protobuf:"bytes,3,opt,name=branch,proto3" json:"branch,omitempty"`
+	// The processor's `gittag`.
+	Gittag string `protobuf:"bytes,4,opt,name=gittag,proto3" json:"gittag,omitempty"`
+	// Whether the processor's `commit` names the commit.
+	Pinned bool `protobuf:"varint,5,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	// The full hash of the commit on the caller's machine.
+	Commit string `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
+	// The hashes of up to 16 other commits that the caller has, the most similar first.
+	Bases         []string `protobuf:"bytes,7,rep,name=bases,proto3" json:"bases,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrepareUploadRequest) Reset() {
+	*x = PrepareUploadRequest{}
+	mi := &file_messages_api_proto_msgTypes[268]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrepareUploadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrepareUploadRequest) ProtoMessage() {}
+
+func (x *PrepareUploadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[268]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrepareUploadRequest.ProtoReflect.Descriptor instead.
+func (*PrepareUploadRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{268}
+}
+
+func (x *PrepareUploadRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *PrepareUploadRequest) GetGitrepo() string {
+	if x != nil {
+		return x.Gitrepo
+	}
+	return ""
+}
+
+func (x *PrepareUploadRequest) GetBranch() string {
+	if x != nil {
+		return x.Branch
+	}
+	return ""
+}
+
+func (x *PrepareUploadRequest) GetGittag() string {
+	if x != nil {
+		return x.Gittag
+	}
+	return ""
+}
+
+func (x *PrepareUploadRequest) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
+}
+
+func (x *PrepareUploadRequest) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *PrepareUploadRequest) GetBases() []string {
+	if x != nil {
+		return x.Bases
+	}
+	return nil
+}
+
+type PrepareUploadResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether the node reads the same commit from its own disk. Nothing must be uploaded then.
+	Readable bool `protobuf:"varint,1,opt,name=readable,proto3" json:"readable,omitempty"`
+	// Whether the network already stores the commit, so that it counts as uploaded.
+	Stored bool `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	// The first of `bases` that the network stores, or empty. The pack can omit its objects.
+	Base          string `protobuf:"bytes,3,opt,name=base,proto3" json:"base,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrepareUploadResponse) Reset() {
+	*x = PrepareUploadResponse{}
+	mi := &file_messages_api_proto_msgTypes[269]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrepareUploadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrepareUploadResponse) ProtoMessage() {}
+
+func (x *PrepareUploadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[269]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrepareUploadResponse.ProtoReflect.Descriptor instead.
+func (*PrepareUploadResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{269}
+}
+
+func (x *PrepareUploadResponse) GetReadable() bool {
+	if x != nil {
+		return x.Readable
+	}
+	return false
+}
+
+func (x *PrepareUploadResponse) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
+}
+
+func (x *PrepareUploadResponse) GetBase() string {
+	if x != nil {
+		return x.Base
+	}
+	return ""
+}
+
 type ReadRepositoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The repository's name, without `cluster:`.
@@ -22308,7 +22479,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22320,7 +22491,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22333,7 +22504,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{268}
+	return file_messages_api_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -22374,7 +22545,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[269]
+	mi := &file_messages_api_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22386,7 +22557,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[269]
+	mi := &file_messages_api_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22399,7 +22570,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{269}
+	return file_messages_api_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -22417,7 +22588,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[270]
+	mi := &file_messages_api_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22429,7 +22600,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[270]
+	mi := &file_messages_api_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22442,7 +22613,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{270}
+	return file_messages_api_proto_rawDescGZIP(), []int{272}
 }
 
 type ListRepositoriesResponse struct {
@@ -22455,7 +22626,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[271]
+	mi := &file_messages_api_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22467,7 +22638,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[271]
+	mi := &file_messages_api_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22480,7 +22651,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{271}
+	return file_messages_api_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -22500,7 +22671,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[272]
+	mi := &file_messages_api_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22512,7 +22683,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[272]
+	mi := &file_messages_api_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22525,7 +22696,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{272}
+	return file_messages_api_proto_rawDescGZIP(), []int{274}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -22543,7 +22714,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[273]
+	mi := &file_messages_api_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22555,7 +22726,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[273]
+	mi := &file_messages_api_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22568,7 +22739,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{273}
+	return file_messages_api_proto_rawDescGZIP(), []int{275}
 }
 
 type ListVersionsRequest struct {
@@ -22582,7 +22753,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[274]
+	mi := &file_messages_api_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22594,7 +22765,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[274]
+	mi := &file_messages_api_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22607,7 +22778,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{274}
+	return file_messages_api_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -22634,7 +22805,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[275]
+	mi := &file_messages_api_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22646,7 +22817,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[275]
+	mi := &file_messages_api_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22659,7 +22830,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{275}
+	return file_messages_api_proto_rawDescGZIP(), []int{277}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -22680,7 +22851,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[276]
+	mi := &file_messages_api_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22692,7 +22863,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[276]
+	mi := &file_messages_api_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22705,7 +22876,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{276}
+	return file_messages_api_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -22736,7 +22907,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[277]
+	mi := &file_messages_api_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22748,7 +22919,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[277]
+	mi := &file_messages_api_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22761,7 +22932,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{277}
+	return file_messages_api_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -22795,7 +22966,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[278]
+	mi := &file_messages_api_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22807,7 +22978,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[278]
+	mi := &file_messages_api_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22820,7 +22991,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{278}
+	return file_messages_api_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -22840,7 +23011,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[279]
+	mi := &file_messages_api_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22852,7 +23023,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[279]
+	mi := &file_messages_api_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22865,7 +23036,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{279}
+	return file_messages_api_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -22892,7 +23063,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[280]
+	mi := &file_messages_api_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22904,7 +23075,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[280]
+	mi := &file_messages_api_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22917,7 +23088,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{280}
+	return file_messages_api_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -22958,7 +23129,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[281]
+	mi := &file_messages_api_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22970,7 +23141,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[281]
+	mi := &file_messages_api_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22983,7 +23154,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{281}
+	return file_messages_api_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -23077,7 +23248,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[282]
+	mi := &file_messages_api_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23089,7 +23260,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[282]
+	mi := &file_messages_api_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23102,7 +23273,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{282}
+	return file_messages_api_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *BlobShare) GetName() string {
@@ -24895,7 +25066,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Seen\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04mark\x18\x03 \x01(\tR\x04mark\"\xf8\x01\n" +
+	"\x04mark\x18\x03 \x01(\tR\x04mark\"\xfb\x02\n" +
 	"\x0eComposeRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x14\n" +
 	"\x05prune\x18\x02 \x01(\bR\x05prune\x12\x14\n" +
@@ -24905,7 +25076,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05quick\x18\a \x01(\bR\x05quick\x12\x12\n" +
 	"\x04read\x18\b \x01(\tR\x04read\x12+\n" +
-	"\x0eaccept_changes\x18\x1d \x01(\bB\x04\xa8\xb5\x18\x10R\racceptChanges\"\xfd\x01\n" +
+	"\x0eaccept_changes\x18\x1d \x01(\bB\x04\xa8\xb5\x18\x10R\racceptChanges\x12E\n" +
+	"\auploads\x18\x82\x01 \x03(\v2$.flow.v1.ComposeRequest.UploadsEntryB\x04\xa8\xb5\x18\x10R\auploads\x1a:\n" +
+	"\fUploadsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfd\x01\n" +
 	"\vComposePlan\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x120\n" +
 	"\achanges\x18\x02 \x03(\v2\x16.flow.v1.ComposeChangeR\achanges\x12\x1a\n" +
@@ -25000,7 +25175,19 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05files\x18\x03 \x03(\v2\x13.flow.v1.SourceFileR\x05files\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\"-\n" +
 	"\x13CommitFilesResponse\x12\x16\n" +
-	"\x06commit\x18\x01 \x01(\tR\x06commit\"u\n" +
+	"\x06commit\x18\x01 \x01(\tR\x06commit\"\xc4\x01\n" +
+	"\x14PrepareUploadRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
+	"\agitrepo\x18\x02 \x01(\tR\agitrepo\x12\x16\n" +
+	"\x06branch\x18\x03 \x01(\tR\x06branch\x12\x16\n" +
+	"\x06gittag\x18\x04 \x01(\tR\x06gittag\x12\x16\n" +
+	"\x06pinned\x18\x05 \x01(\bR\x06pinned\x12\x16\n" +
+	"\x06commit\x18\x06 \x01(\tR\x06commit\x12\x14\n" +
+	"\x05bases\x18\a \x03(\tR\x05bases\"_\n" +
+	"\x15PrepareUploadResponse\x12\x1a\n" +
+	"\breadable\x18\x01 \x01(\bR\breadable\x12\x16\n" +
+	"\x06stored\x18\x02 \x01(\bR\x06stored\x12\x12\n" +
+	"\x04base\x18\x03 \x01(\tR\x04base\"u\n" +
 	"\x15ReadRepositoryRequest\x12\x1e\n" +
 	"\n" +
 	"repository\x18\x01 \x01(\tR\n" +
@@ -25097,7 +25284,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x01\x12E\n" +
 	"\n" +
 	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse\x12K\n" +
-	"\fExpectSocket\x12\x1c.flow.v1.ExpectSocketRequest\x1a\x1d.flow.v1.ExpectSocketResponse2\x87\x0f\n" +
+	"\fExpectSocket\x12\x1c.flow.v1.ExpectSocketRequest\x1a\x1d.flow.v1.ExpectSocketResponse2\xdd\x0f\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -25128,7 +25315,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vCommitFiles\x12\x1b.flow.v1.CommitFilesRequest\x1a\x1c.flow.v1.CommitFilesResponse\x12Q\n" +
 	"\x0eReadRepository\x12\x1e.flow.v1.ReadRepositoryRequest\x1a\x1f.flow.v1.ReadRepositoryResponse\x12W\n" +
 	"\x10ListRepositories\x12 .flow.v1.ListRepositoriesRequest\x1a!.flow.v1.ListRepositoriesResponse\x12W\n" +
-	"\x10DeleteRepository\x12 .flow.v1.DeleteRepositoryRequest\x1a!.flow.v1.DeleteRepositoryResponse\x12I\n" +
+	"\x10DeleteRepository\x12 .flow.v1.DeleteRepositoryRequest\x1a!.flow.v1.DeleteRepositoryResponse\x12T\n" +
+	"\rPrepareUpload\x12\x1d.flow.v1.PrepareUploadRequest\x1a\x1e.flow.v1.PrepareUploadResponse\"\x04\xb0\xb5\x18\x10\x12I\n" +
 	"\x0fPreviewSchedule\x12\x1f.flow.v1.PreviewScheduleRequest\x1a\x15.flow.v1.ScheduleInfo2\x81\x04\n" +
 	"\n" +
 	"Operations\x12@\n" +
@@ -25225,7 +25413,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 296)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 299)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -25496,77 +25684,80 @@ var file_messages_api_proto_goTypes = []any{
 	(*Commit)(nil),                      // 266: flow.v1.Commit
 	(*CommitFilesRequest)(nil),          // 267: flow.v1.CommitFilesRequest
 	(*CommitFilesResponse)(nil),         // 268: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 269: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 270: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 271: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 272: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 273: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 274: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 275: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 276: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 277: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 278: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 279: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 280: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 281: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 282: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 283: flow.v1.BlobShare
-	nil,                                 // 284: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 285: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 286: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 287: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 288: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 289: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 290: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 291: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 292: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 293: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 294: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 295: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 296: flow.v1.Rates.SocketsEntry
-	(*DeclaredLimit)(nil),               // 297: flow.v1.DeclaredLimit
-	(*MapRange)(nil),                    // 298: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 299: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 300: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 301: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 302: flow.v1.Turn
-	(*TurnInput)(nil),                   // 303: flow.v1.TurnInput
-	(*Code)(nil),                        // 304: flow.v1.Code
-	(FunctionKind)(0),                   // 305: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 306: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 307: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 308: flow.v1.Arrival
-	(*Failure)(nil),                     // 309: flow.v1.Failure
-	(*Event)(nil),                       // 310: flow.v1.Event
-	(*Arguments)(nil),                   // 311: flow.v1.Arguments
-	(*Awaited)(nil),                     // 312: flow.v1.Awaited
-	(*Progress)(nil),                    // 313: flow.v1.Progress
-	(*Object)(nil),                      // 314: flow.v1.Object
-	(Kind)(0),                           // 315: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 316: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 317: flow.v1.Processor
-	(*Function)(nil),                    // 318: flow.v1.Function
-	(*Point)(nil),                       // 319: flow.v1.Point
-	(*BackupStatus)(nil),                // 320: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 321: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 322: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 323: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 324: flow.v1.ImportResult
-	(*Audited)(nil),                     // 325: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 326: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 327: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 328: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 329: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 330: flow.v1.MapPage
+	(*PrepareUploadRequest)(nil),        // 269: flow.v1.PrepareUploadRequest
+	(*PrepareUploadResponse)(nil),       // 270: flow.v1.PrepareUploadResponse
+	(*ReadRepositoryRequest)(nil),       // 271: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 272: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 273: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 274: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 275: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 276: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 277: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 278: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 279: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 280: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 281: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 282: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 283: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 284: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 285: flow.v1.BlobShare
+	nil,                                 // 286: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 287: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 288: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 289: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 290: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 291: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 292: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 293: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 294: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 295: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 296: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 297: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 298: flow.v1.ComposeRequest.UploadsEntry
+	nil,                                 // 299: flow.v1.Rates.SocketsEntry
+	(*DeclaredLimit)(nil),               // 300: flow.v1.DeclaredLimit
+	(*MapRange)(nil),                    // 301: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 302: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 303: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 304: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 305: flow.v1.Turn
+	(*TurnInput)(nil),                   // 306: flow.v1.TurnInput
+	(*Code)(nil),                        // 307: flow.v1.Code
+	(FunctionKind)(0),                   // 308: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 309: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 310: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 311: flow.v1.Arrival
+	(*Failure)(nil),                     // 312: flow.v1.Failure
+	(*Event)(nil),                       // 313: flow.v1.Event
+	(*Arguments)(nil),                   // 314: flow.v1.Arguments
+	(*Awaited)(nil),                     // 315: flow.v1.Awaited
+	(*Progress)(nil),                    // 316: flow.v1.Progress
+	(*Object)(nil),                      // 317: flow.v1.Object
+	(Kind)(0),                           // 318: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 319: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 320: flow.v1.Processor
+	(*Function)(nil),                    // 321: flow.v1.Function
+	(*Point)(nil),                       // 322: flow.v1.Point
+	(*BackupStatus)(nil),                // 323: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 324: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 325: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 326: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 327: flow.v1.ImportResult
+	(*Audited)(nil),                     // 328: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 329: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 330: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 331: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 332: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 333: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	284, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	285, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	286, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	286, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	287, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	288, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	122, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	287, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	289, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	86,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	86,  // 9: flow.v1.ListAnswersRequest.after:type_name -> flow.v1.Position
@@ -25574,11 +25765,11 @@ var file_messages_api_proto_depIdxs = []int32{
 	122, // 11: flow.v1.ListAnswersResponse.waiting:type_name -> flow.v1.CallInfo
 	27,  // 12: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	29,  // 13: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	288, // 14: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	290, // 14: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
 	28,  // 15: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	289, // 16: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	290, // 17: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	291, // 18: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	291, // 16: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	292, // 17: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	293, // 18: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	32,  // 19: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	34,  // 20: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	34,  // 21: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -25592,7 +25783,7 @@ var file_messages_api_proto_depIdxs = []int32{
 	38,  // 29: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
 	43,  // 30: flow.v1.ListLimitsResponse.limits:type_name -> flow.v1.SharedLimit
 	44,  // 31: flow.v1.ListLimitsResponse.keys:type_name -> flow.v1.LimitKey
-	297, // 32: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
+	300, // 32: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
 	45,  // 33: flow.v1.SharedLimit.usage:type_name -> flow.v1.LimitUsage
 	45,  // 34: flow.v1.LimitKey.usage:type_name -> flow.v1.LimitUsage
 	46,  // 35: flow.v1.LimitUsage.functions:type_name -> flow.v1.LimitFunction
@@ -25600,75 +25791,75 @@ var file_messages_api_proto_depIdxs = []int32{
 	70,  // 37: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	56,  // 38: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	57,  // 39: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	298, // 40: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	301, // 40: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	65,  // 41: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	52,  // 42: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	71,  // 43: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	299, // 44: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	300, // 45: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	302, // 44: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	303, // 45: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	78,  // 46: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	301, // 47: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	304, // 47: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
 	122, // 48: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	302, // 49: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	303, // 50: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	303, // 51: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	300, // 52: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	305, // 49: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	306, // 50: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	306, // 51: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	303, // 52: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	122, // 53: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	304, // 54: flow.v1.Recording.code:type_name -> flow.v1.Code
-	302, // 55: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	302, // 56: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	304, // 57: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	307, // 54: flow.v1.Recording.code:type_name -> flow.v1.Code
+	305, // 55: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	305, // 56: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	307, // 57: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	83,  // 58: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	305, // 59: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	292, // 60: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	306, // 61: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	308, // 59: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	294, // 60: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	309, // 61: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	86,  // 62: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	306, // 63: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	309, // 63: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	86,  // 64: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	92,  // 65: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	87,  // 66: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	89,  // 67: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	94,  // 68: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	307, // 69: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	310, // 69: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	86,  // 70: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	96,  // 71: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	98,  // 72: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	122, // 73: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	307, // 74: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	310, // 74: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	101, // 75: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	86,  // 76: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	87,  // 77: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	102, // 78: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	122, // 79: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	307, // 80: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	310, // 80: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	103, // 81: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	105, // 82: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	308, // 83: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	311, // 83: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	122, // 84: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	86,  // 85: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	113, // 86: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	307, // 87: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	310, // 87: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	57,  // 88: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
 	119, // 89: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 90: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
 	121, // 91: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	307, // 92: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	309, // 93: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	310, // 94: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	311, // 95: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	310, // 92: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	312, // 93: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	313, // 94: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	314, // 95: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	86,  // 96: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	312, // 97: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	313, // 98: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	305, // 99: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	309, // 100: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
-	306, // 101: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	315, // 97: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	316, // 98: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	308, // 99: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	312, // 100: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
+	309, // 101: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	125, // 102: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	122, // 103: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	293, // 104: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	295, // 104: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	130, // 105: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	307, // 106: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	310, // 106: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	133, // 107: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	307, // 108: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	310, // 108: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	86,  // 109: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	137, // 110: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	122, // 111: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
@@ -25677,47 +25868,47 @@ var file_messages_api_proto_depIdxs = []int32{
 	87,  // 114: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
 	122, // 115: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
 	122, // 116: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	314, // 117: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	315, // 118: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	314, // 119: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	315, // 120: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	315, // 121: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	317, // 117: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	318, // 118: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	317, // 119: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	318, // 120: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	318, // 121: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	86,  // 122: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	314, // 123: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	317, // 123: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	86,  // 124: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	314, // 125: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	314, // 126: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	317, // 125: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	317, // 126: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	104, // 127: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	316, // 128: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	319, // 128: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
 	149, // 129: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
 	152, // 130: flow.v1.ObjectResponse.code_changes:type_name -> flow.v1.CodeChange
-	315, // 131: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	318, // 131: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	86,  // 132: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	314, // 133: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	317, // 133: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	86,  // 134: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
 	152, // 135: flow.v1.ListResponse.code_changes:type_name -> flow.v1.CodeChange
-	317, // 136: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	314, // 137: flow.v1.InspectRequest.sockets:type_name -> flow.v1.Object
-	318, // 138: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	320, // 136: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	317, // 137: flow.v1.InspectRequest.sockets:type_name -> flow.v1.Object
+	321, // 138: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	156, // 139: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
 	164, // 140: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	294, // 141: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	296, // 141: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
 	167, // 142: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	169, // 143: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	168, // 144: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
 	179, // 145: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	105, // 146: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	319, // 147: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	314, // 148: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	322, // 147: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	317, // 148: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
 	176, // 149: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	320, // 150: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	321, // 151: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	323, // 150: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	324, // 151: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
 	174, // 152: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
 	175, // 153: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
 	173, // 154: flow.v1.NetworkInfo.server_problems:type_name -> flow.v1.ServerProblem
 	172, // 155: flow.v1.NetworkInfo.outdated_programs:type_name -> flow.v1.LocalProgram
 	177, // 156: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
-	322, // 157: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	325, // 157: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
 	45,  // 158: flow.v1.Explanation.limit_usage:type_name -> flow.v1.LimitUsage
 	122, // 159: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
 	184, // 160: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
@@ -25735,303 +25926,306 @@ var file_messages_api_proto_depIdxs = []int32{
 	78,  // 172: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
 	196, // 173: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
 	71,  // 174: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	323, // 175: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	324, // 176: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	326, // 175: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	327, // 176: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
 	218, // 177: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
 	219, // 178: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
 	219, // 179: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	315, // 180: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	325, // 181: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	318, // 180: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	328, // 181: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
 	235, // 182: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	314, // 183: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
+	317, // 183: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
 	232, // 184: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
 	234, // 185: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
 	233, // 186: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
 	177, // 187: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
 	236, // 188: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	295, // 189: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	297, // 189: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
 	237, // 190: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
 	242, // 191: flow.v1.History.minutes:type_name -> flow.v1.Minute
 	256, // 192: flow.v1.History.rates:type_name -> flow.v1.Rates
 	245, // 193: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
 	86,  // 194: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	315, // 195: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	318, // 195: flow.v1.Seen.kind:type_name -> flow.v1.Kind
 	245, // 196: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	248, // 197: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	86,  // 198: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	315, // 199: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	249, // 200: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	254, // 201: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	255, // 202: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	296, // 203: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	259, // 204: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	262, // 205: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	326, // 206: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	266, // 207: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	327, // 208: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	328, // 209: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	329, // 210: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	278, // 211: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	280, // 212: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	319, // 213: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	283, // 214: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	283, // 215: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	283, // 216: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	87,  // 217: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	87,  // 218: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	89,  // 219: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	91,  // 220: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	95,  // 221: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	99,  // 222: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	102, // 223: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	106, // 224: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	107, // 225: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	109, // 226: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	136, // 227: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	139, // 228: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	142, // 229: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	110, // 230: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	111, // 231: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	114, // 232: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	115, // 233: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	123, // 234: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	257, // 235: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	126, // 236: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	127, // 237: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	128, // 238: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	131, // 239: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	134, // 240: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 241: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	117, // 242: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	178, // 243: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	180, // 244: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	182, // 245: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	186, // 246: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 247: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 248: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	144, // 249: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	145, // 250: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	146, // 251: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	147, // 252: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	150, // 253: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	147, // 254: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	153, // 255: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	154, // 256: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	157, // 257: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	159, // 258: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	160, // 259: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	161, // 260: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	162, // 261: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	165, // 262: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	170, // 263: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	228, // 264: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	230, // 265: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
-	238, // 266: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	240, // 267: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	260, // 268: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	263, // 269: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	264, // 270: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	275, // 271: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	267, // 272: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	269, // 273: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	271, // 274: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	273, // 275: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	277, // 276: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	281, // 277: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	189, // 278: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	198, // 279: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	191, // 280: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	195, // 281: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	199, // 282: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	200, // 283: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	201, // 284: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	202, // 285: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	203, // 286: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	205, // 287: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	207, // 288: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	209, // 289: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	211, // 290: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	212, // 291: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	214, // 292: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	224, // 293: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	226, // 294: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	220, // 295: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	222, // 296: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	216, // 297: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 298: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 299: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 300: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 301: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 302: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 303: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	22,  // 304: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
-	12,  // 305: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 306: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	87,  // 307: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 308: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 309: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 310: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	50,  // 311: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	53,  // 312: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	41,  // 313: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
-	47,  // 314: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
-	48,  // 315: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
-	54,  // 316: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	58,  // 317: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	59,  // 318: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	61,  // 319: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	87,  // 320: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
-	62,  // 321: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	63,  // 322: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	66,  // 323: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	67,  // 324: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
-	69,  // 325: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	72,  // 326: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	73,  // 327: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	74,  // 328: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	76,  // 329: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	79,  // 330: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	81,  // 331: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	84,  // 332: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	30,  // 333: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 334: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	36,  // 335: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	25,  // 336: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	250, // 337: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	252, // 338: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	243, // 339: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	246, // 340: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	246, // 341: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	122, // 342: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	88,  // 343: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	90,  // 344: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	93,  // 345: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	97,  // 346: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	100, // 347: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	103, // 348: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	122, // 349: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	108, // 350: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	122, // 351: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	138, // 352: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	141, // 353: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	143, // 354: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	122, // 355: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	112, // 356: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	120, // 357: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	122, // 358: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	124, // 359: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	258, // 360: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	125, // 361: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	125, // 362: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	129, // 363: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	132, // 364: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	135, // 365: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	119, // 366: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	118, // 367: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	179, // 368: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	181, // 369: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	183, // 370: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	187, // 371: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 372: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 373: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	148, // 374: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	148, // 375: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	148, // 376: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	148, // 377: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	151, // 378: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	148, // 379: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	148, // 380: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	155, // 381: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	158, // 382: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	164, // 383: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 384: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 385: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	163, // 386: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	166, // 387: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	171, // 388: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	229, // 389: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	231, // 390: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
-	239, // 391: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	241, // 392: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	261, // 393: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	148, // 394: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	265, // 395: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	276, // 396: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	268, // 397: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	270, // 398: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	272, // 399: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	274, // 400: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	164, // 401: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	282, // 402: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	190, // 403: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	148, // 404: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	192, // 405: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	197, // 406: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	148, // 407: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	148, // 408: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	148, // 409: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	206, // 410: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	204, // 411: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	206, // 412: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	208, // 413: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	210, // 414: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	206, // 415: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	213, // 416: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	215, // 417: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	225, // 418: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	227, // 419: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	221, // 420: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	223, // 421: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	217, // 422: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	88,  // 423: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	122, // 424: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	122, // 425: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	122, // 426: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	88,  // 427: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 428: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	23,  // 429: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
-	13,  // 430: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 431: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 432: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 433: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 434: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 435: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	51,  // 436: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	52,  // 437: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	42,  // 438: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
-	45,  // 439: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
-	49,  // 440: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
-	55,  // 441: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	55,  // 442: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	60,  // 443: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	70,  // 444: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	122, // 445: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
-	330, // 446: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	64,  // 447: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	70,  // 448: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	68,  // 449: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
-	70,  // 450: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	78,  // 451: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	78,  // 452: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	75,  // 453: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	77,  // 454: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	80,  // 455: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	82,  // 456: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	85,  // 457: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	31,  // 458: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	31,  // 459: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	37,  // 460: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	26,  // 461: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	251, // 462: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	253, // 463: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	244, // 464: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	247, // 465: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	247, // 466: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	342, // [342:467] is the sub-list for method output_type
-	217, // [217:342] is the sub-list for method input_type
-	217, // [217:217] is the sub-list for extension type_name
-	217, // [217:217] is the sub-list for extension extendee
-	0,   // [0:217] is the sub-list for field type_name
+	298, // 197: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
+	248, // 198: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	86,  // 199: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	318, // 200: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	249, // 201: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	254, // 202: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	255, // 203: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	299, // 204: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	259, // 205: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	262, // 206: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	329, // 207: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	266, // 208: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	330, // 209: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	331, // 210: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	332, // 211: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	280, // 212: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	282, // 213: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	322, // 214: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	285, // 215: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	285, // 216: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	285, // 217: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	87,  // 218: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	87,  // 219: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	89,  // 220: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	91,  // 221: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	95,  // 222: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	99,  // 223: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	102, // 224: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	106, // 225: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	107, // 226: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	109, // 227: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	136, // 228: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	139, // 229: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	142, // 230: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	110, // 231: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	111, // 232: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	114, // 233: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	115, // 234: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	123, // 235: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	257, // 236: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	126, // 237: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	127, // 238: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	128, // 239: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	131, // 240: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	134, // 241: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	116, // 242: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	117, // 243: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	178, // 244: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	180, // 245: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	182, // 246: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	186, // 247: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 248: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 249: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	144, // 250: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	145, // 251: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	146, // 252: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	147, // 253: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	150, // 254: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	147, // 255: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	153, // 256: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	154, // 257: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	157, // 258: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	159, // 259: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	160, // 260: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	161, // 261: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	162, // 262: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	165, // 263: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	170, // 264: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	228, // 265: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	230, // 266: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
+	238, // 267: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	240, // 268: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	260, // 269: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	263, // 270: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	264, // 271: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	277, // 272: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	267, // 273: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	271, // 274: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	273, // 275: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	275, // 276: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	269, // 277: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
+	279, // 278: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	283, // 279: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	189, // 280: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	198, // 281: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	191, // 282: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	195, // 283: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	199, // 284: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	200, // 285: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	201, // 286: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	202, // 287: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	203, // 288: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	205, // 289: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	207, // 290: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	209, // 291: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	211, // 292: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	212, // 293: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	214, // 294: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	224, // 295: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	226, // 296: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	220, // 297: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	222, // 298: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	216, // 299: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 300: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 301: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 302: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 303: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 304: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 305: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	22,  // 306: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
+	12,  // 307: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 308: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	87,  // 309: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 310: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 311: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 312: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	50,  // 313: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	53,  // 314: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	41,  // 315: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	47,  // 316: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	48,  // 317: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	54,  // 318: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	58,  // 319: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	59,  // 320: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	61,  // 321: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	87,  // 322: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
+	62,  // 323: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	63,  // 324: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	66,  // 325: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	67,  // 326: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
+	69,  // 327: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	72,  // 328: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	73,  // 329: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	74,  // 330: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	76,  // 331: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	79,  // 332: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	81,  // 333: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	84,  // 334: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	30,  // 335: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 336: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	36,  // 337: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	25,  // 338: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	250, // 339: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	252, // 340: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	243, // 341: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	246, // 342: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	246, // 343: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	122, // 344: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	88,  // 345: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	90,  // 346: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	93,  // 347: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	97,  // 348: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	100, // 349: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	103, // 350: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	122, // 351: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	108, // 352: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	122, // 353: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	138, // 354: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	141, // 355: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	143, // 356: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	122, // 357: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	112, // 358: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	120, // 359: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	122, // 360: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	124, // 361: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	258, // 362: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	125, // 363: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	125, // 364: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	129, // 365: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	132, // 366: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	135, // 367: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	119, // 368: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	118, // 369: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	179, // 370: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	181, // 371: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	183, // 372: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	187, // 373: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 374: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 375: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	148, // 376: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	148, // 377: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	148, // 378: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	148, // 379: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	151, // 380: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	148, // 381: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	148, // 382: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	155, // 383: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	158, // 384: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	164, // 385: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 386: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 387: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	163, // 388: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	166, // 389: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	171, // 390: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	229, // 391: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	231, // 392: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
+	239, // 393: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	241, // 394: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	261, // 395: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	148, // 396: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	265, // 397: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	278, // 398: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	268, // 399: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	272, // 400: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	274, // 401: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	276, // 402: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	270, // 403: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
+	164, // 404: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	284, // 405: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	190, // 406: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	148, // 407: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	192, // 408: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	197, // 409: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	148, // 410: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	148, // 411: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	148, // 412: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	206, // 413: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	204, // 414: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	206, // 415: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	208, // 416: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	210, // 417: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	206, // 418: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	213, // 419: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	215, // 420: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	225, // 421: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	227, // 422: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	221, // 423: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	223, // 424: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	217, // 425: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	88,  // 426: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	122, // 427: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	122, // 428: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	122, // 429: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	88,  // 430: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 431: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	23,  // 432: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
+	13,  // 433: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 434: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 435: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 436: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 437: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 438: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	51,  // 439: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	52,  // 440: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	42,  // 441: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	45,  // 442: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	49,  // 443: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	55,  // 444: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	55,  // 445: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	60,  // 446: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	70,  // 447: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	122, // 448: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
+	333, // 449: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	64,  // 450: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	70,  // 451: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	68,  // 452: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
+	70,  // 453: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	78,  // 454: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	78,  // 455: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	75,  // 456: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	77,  // 457: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	80,  // 458: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	82,  // 459: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	85,  // 460: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	31,  // 461: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	31,  // 462: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	37,  // 463: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	26,  // 464: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	251, // 465: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	253, // 466: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	244, // 467: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	247, // 468: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	247, // 469: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	344, // [344:470] is the sub-list for method output_type
+	218, // [218:344] is the sub-list for method input_type
+	218, // [218:218] is the sub-list for extension type_name
+	218, // [218:218] is the sub-list for extension extendee
+	0,   // [0:218] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -26068,7 +26262,7 @@ func file_messages_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   296,
+			NumMessages:   299,
 			NumExtensions: 0,
 			NumServices:   14,
 		},

@@ -758,6 +758,8 @@ const (
 	ErrorCode_UNHANDLED_MESSAGE ErrorCode = 9
 	// The deployment would change the processor's edition, and names none.
 	ErrorCode_EDITION_NOT_NAMED ErrorCode = 14
+	// The repository is a local path that the node cannot read, or may not read for the caller.
+	ErrorCode_UNREADABLE_PATH ErrorCode = 30
 )
 
 // Enum value maps for ErrorCode.
@@ -774,6 +776,7 @@ var (
 		8:  "STALE_SHARDS",
 		9:  "UNHANDLED_MESSAGE",
 		14: "EDITION_NOT_NAMED",
+		30: "UNREADABLE_PATH",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED": 0,
@@ -787,6 +790,7 @@ var (
 		"STALE_SHARDS":           8,
 		"UNHANDLED_MESSAGE":      9,
 		"EDITION_NOT_NAMED":      14,
+		"UNREADABLE_PATH":        30,
 	}
 )
 
@@ -23990,7 +23994,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bINTERNAL\x10\b\x12\f\n" +
 	"\bDEADLINE\x10\t\x12\b\n" +
 	"\x04GONE\x10\n" +
-	"*\xf2\x01\n" +
+	"*\x87\x02\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10UPGRADE_REQUIRED\x10\x01\x12\x10\n" +
@@ -24002,7 +24006,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vSTALE_ROUTE\x10\a\x12\x10\n" +
 	"\fSTALE_SHARDS\x10\b\x12\x15\n" +
 	"\x11UNHANDLED_MESSAGE\x10\t\x12\x15\n" +
-	"\x11EDITION_NOT_NAMED\x10\x0e*>\n" +
+	"\x11EDITION_NOT_NAMED\x10\x0e\x12\x13\n" +
+	"\x0fUNREADABLE_PATH\x10\x1e*>\n" +
 	"\x05Again\x12\r\n" +
 	"\tAGAIN_NOT\x10\x00\x12\x12\n" +
 	"\x0eAGAIN_REPEATED\x10\x01\x12\x12\n" +

@@ -1095,6 +1095,10 @@ type Processor struct {
 	// The edition of the commit. It is 0 if the commit was deployed below feature level 16. Such a
 	// commit has the edition that its table names, or else 2 with a table and 1 without one.
 	CommitEdition uint32 `protobuf:"varint,918,opt,name=commit_edition,json=commitEdition,proto3" json:"commit_edition,omitempty"`
+	// The full hash of an uploaded commit, which stands for the branch or tag of a local repository.
+	// If it is set, nodes read only stored commits, and never the path. An update that changes
+	// `gitrepo`, `branch` or `gittag` clears it, unless it also sets this field.
+	Upload string `protobuf:"bytes,1300,opt,name=upload,proto3" json:"upload,omitempty"`
 	// The kind of app: `python`, `django`, `celery`, `nodejs` or `go`. Flow finds an app's tasks by
 	// importing `module` in a worker, and creates a socket for each task. If empty, the processor is
 	// a single module, not an app.
@@ -1679,6 +1683,13 @@ func (x *Processor) GetCommitEdition() uint32 {
 	return 0
 }
 
+func (x *Processor) GetUpload() string {
+	if x != nil {
+		return x.Upload
+	}
+	return ""
+}
+
 func (x *Processor) GetApp() string {
 	if x != nil {
 		return x.App
@@ -2182,7 +2193,9 @@ type Code struct {
 	// As in Processor.commitLevel.
 	CommitLevel uint32 `protobuf:"varint,22,opt,name=commit_level,json=commitLevel,proto3" json:"commit_level,omitempty"`
 	// As in Processor.commitEdition.
-	Edition       uint32   `protobuf:"varint,36,opt,name=edition,proto3" json:"edition,omitempty"`
+	Edition uint32 `protobuf:"varint,36,opt,name=edition,proto3" json:"edition,omitempty"`
+	// As in Processor.upload.
+	Upload        string   `protobuf:"bytes,130,opt,name=upload,proto3" json:"upload,omitempty"`
 	App           string   `protobuf:"bytes,30,opt,name=app,proto3" json:"app,omitempty"`
 	AppOptions    []string `protobuf:"bytes,31,rep,name=app_options,json=appOptions,proto3" json:"app_options,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2294,6 +2307,13 @@ func (x *Code) GetEdition() uint32 {
 		return x.Edition
 	}
 	return 0
+}
+
+func (x *Code) GetUpload() string {
+	if x != nil {
+		return x.Upload
+	}
+	return ""
 }
 
 func (x *Code) GetApp() string {
@@ -6644,7 +6664,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xf6\x1b\n" +
+	"\"\x99\x1c\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -6721,7 +6741,9 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x05build\x18\x96\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05build\x12\"\n" +
 	"\fcommit_level\x18\xc2\x02 \x01(\rR\vcommitLevel\x12#\n" +
 	"\aedition\x18\x95\a \x01(\rB\b\x98\xb5\x18\x01\xa8\xb5\x18\x10R\aedition\x12,\n" +
-	"\x0ecommit_edition\x18\x96\a \x01(\rB\x04\xa8\xb5\x18\x10R\rcommitEdition\x12\x17\n" +
+	"\x0ecommit_edition\x18\x96\a \x01(\rB\x04\xa8\xb5\x18\x10R\rcommitEdition\x12!\n" +
+	"\x06upload\x18\x94\n" +
+	" \x01(\tB\b\x98\xb5\x18\x01\xa8\xb5\x18\x10R\x06upload\x12\x17\n" +
 	"\x03app\x18\xaa\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x03app\x12&\n" +
 	"\vapp_options\x18\xab\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
 	"appOptions\x12$\n" +
@@ -6788,7 +6810,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vold_longest\x18\t \x01(\x03R\n" +
 	"oldLongest\x12\x18\n" +
 	"\ahanging\x18\n" +
-	" \x01(\x04R\ahanging\"\x87\x03\n" +
+	" \x01(\x04R\ahanging\"\xa6\x03\n" +
 	"\x04Code\x12\x18\n" +
 	"\agitrepo\x18\x01 \x01(\tR\agitrepo\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -6802,7 +6824,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\toverrides\x18\x14 \x03(\v2\x11.flow.v1.OverrideR\toverrides\x12\x14\n" +
 	"\x05build\x18\x15 \x01(\tR\x05build\x12!\n" +
 	"\fcommit_level\x18\x16 \x01(\rR\vcommitLevel\x12\x1e\n" +
-	"\aedition\x18$ \x01(\rB\x04\xa8\xb5\x18\x10R\aedition\x12\x10\n" +
+	"\aedition\x18$ \x01(\rB\x04\xa8\xb5\x18\x10R\aedition\x12\x1d\n" +
+	"\x06upload\x18\x82\x01 \x01(\tB\x04\xa8\xb5\x18\x10R\x06upload\x12\x10\n" +
 	"\x03app\x18\x1e \x01(\tR\x03app\x12\x1f\n" +
 	"\vapp_options\x18\x1f \x03(\tR\n" +
 	"appOptions\"\xa2\x01\n" +

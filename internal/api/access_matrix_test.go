@@ -181,7 +181,8 @@ func TestPathAccessMatrix(t *testing.T) {
 	tested := map[string]bool{}
 	for _, row := range readRows(t, "testdata/paths.txt") {
 		method, path, _ := strings.Cut(row.method, " ")
-		tested[path] = true
+		withoutQuery, _, _ := strings.Cut(path, "?")
+		tested[withoutQuery] = true
 		row.inBoth(t, func(s *guarded, want map[string]string) {
 			s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "proc1", Fields: []string{"processor.endpoint"},
 				Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Endpoint: "/orders"}}}})

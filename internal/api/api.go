@@ -95,6 +95,8 @@ type Config struct {
 
 	// Blobs stores the data of blobs. Uploads and downloads need it.
 	Blobs blobs.Store
+	// Uploads stores the commits of local repositories. If it is nil, they are rejected.
+	Uploads Uploads
 	// CheckBlobStore tests an S3 address with the named secret. It may be nil.
 	CheckBlobStore func(ctx context.Context, address, secret string) error
 	// CheckBackup tests the keys and the bucket in a network's backup settings. It may be nil.
@@ -134,6 +136,7 @@ type (
 	Model   = backend.Model
 	Source  = backend.Source
 	Network = backend.Network
+	Uploads = backend.Uploads
 
 	Expressions = tasks.Expressions
 )
@@ -242,7 +245,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		}
 	}))
 	model := objects.New(cluster, reader, source, network, guard, tasks)
-	model.Blobs, model.Levels = calls.Blobs, levels
+	model.Blobs, model.Levels, model.Uploads = calls.Blobs, levels, config.Uploads
 	model.CheckBlobStore, model.CheckBackup, model.QueryLeader = config.CheckBlobStore, config.CheckBackup, config.QueryLeader
 	tasks.Expressions, tasks.Evaluator = config.Expressions, model
 	stored := metrics.New(cluster, reader, guard)
@@ -277,7 +280,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		config.Metrics.MustRegister(deniedCounter(guard), hooks.Rejected)
 		config.Metrics.MustRegister(tasks.ReadMetrics()...)
 	}
-	served := calls.Blobs.Route(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux))))
+	served := model.RouteUploads(calls.Blobs.Route(explainPlain(paths, stream.Interruptible(admission.LimitMemory(memory, paths.mux)))))
 	known := guard.Identify(paths.route(served, levels.FromMinLevel(served)))
 	public := levels.FromMinLevel(admission.LimitMemory(memory, hooks))
 	routed := hooks.Route(webhooks.Routes{

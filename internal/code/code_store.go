@@ -1,6 +1,7 @@
 package code
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/elasticcode/flow/internal/code/build"
@@ -18,14 +19,20 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		progress = func(string) {}
 	}
 	d := &build.Deployment{Processor: p, Commit: messages.RepositoryCommit(p.GetResolvedCommit()), Progress: progress}
-	if s.codeStore != nil && gitrepo.IsHash(d.Commit) && !gitrepo.IsDevelopment(p.GetGitrepo()) {
+	isSave := gitrepo.IsDevelopment(p.GetGitrepo())
+	if s.codeStore != nil && gitrepo.IsHash(d.Commit) && (!isSave || p.GetUpload() != "") {
 		d.Store = s.codeStore(ctx)
 	}
-	if d.Store == nil {
-		return s.prepare(ctx, p, progress)
-	}
 	other := *s
-	other.host.Deployment, other.mirrors = d, s.mirrors.ForDeployment(d)
+	if p.GetUpload() != "" {
+		other.mirrors = s.mirrors.ForUpload(cmp.Or(d.Commit, p.Upload))
+	}
+	if d.Store == nil {
+		return other.prepare(ctx, p, progress)
+	}
+	if other.mirrors = other.mirrors.ForDeployment(d); !isSave {
+		other.host.Deployment = d
+	}
 	e, err := other.prepare(ctx, p, progress)
 	e.Notes, e.Warnings = append(e.Notes, d.Warnings...), d.Warnings
 	return e, err

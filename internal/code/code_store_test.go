@@ -1,11 +1,13 @@
 package code
 
 import (
+	"bytes"
 	"context"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -39,6 +41,12 @@ func (f *fakeCodeStore) serve(_ context.Context, r *messages.CodeRequest) (*mess
 	return &messages.StoredCode{Packages: f.records[key], PackSize: uint64(len(f.pack)), Pack: rest[:min(len(rest), 100)]}, nil
 }
 
+func packOf(t *testing.T, s *Source, p *messages.Processor, fetch bool) ([]byte, error) {
+	var pack bytes.Buffer
+	err := s.Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, fetch, &pack)
+	return pack.Bytes(), err
+}
+
 func wantWarning(t *testing.T, e messages.Environment, want string) {
 	t.Helper()
 	if got := strings.Join(e.Warnings, "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
@@ -50,10 +58,10 @@ func TestPackReplacesAMissingRepository(t *testing.T) {
 	t.Parallel()
 	r := codetest.NewRepository(t, map[string]string{"pkg/m.py": "x = 1", "a/same": "x", "b/same": "x"})
 	p, store := r.Deploy("pkg.m", map[string]string{"pkg/m.py": "x = 2"}), newCodeStore()
-	if pack, err := newSource(t).Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, false); pack != nil || err != nil {
+	if pack, err := packOf(t, newSource(t), p, false); pack != nil || err != nil {
 		t.Fatalf("without fetching, got %d bytes and the error %v", len(pack), err)
 	}
-	pack, err := newSource(t).Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, true)
+	pack, err := packOf(t, newSource(t), p, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,11 +91,11 @@ func TestPackReplacesAMissingRepository(t *testing.T) {
 func TestCommitWithoutAPackGetsAWarning(t *testing.T) {
 	t.Parallel()
 	_, pointer := codetest.LFSPointer("content")
-	large := map[string]string{}
+	large, content := map[string]string{}, strings.Repeat("0", 1<<20)
 	for i := range messages.MaxPackedFiles >> 20 {
-		large[strings.Repeat("f", i+1)] = strings.Repeat("0", 1<<20)
+		large["f"+strconv.Itoa(i)] = content
 	}
-	for want, files := range map[string]map[string]string{"submodules": nil, "Git LFS": {"model": pointer}, "larger than 64 MiB": large} {
+	for want, files := range map[string]map[string]string{"submodules": nil, "Git LFS": {"model": pointer}, "larger than 256 MiB": large} {
 		r := codetest.NewRepository(t, map[string]string{"m.py": "x = 1"})
 		if files == nil {
 			r.Submodule("vendored", strings.Repeat("1", 40))
@@ -98,7 +106,7 @@ func TestCommitWithoutAPackGetsAWarning(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantWarning(t, e, want)
-		if pack, err := s.Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, true); pack != nil || err != nil {
+		if pack, err := packOf(t, s, p, true); pack != nil || err != nil {
 			t.Errorf("%s: got %d bytes and the error %v", want, len(pack), err)
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Source) WithoutDebugging() *Source {
 // because it must not reach the developer's files.
 func (s *Source) debugSession(p *messages.Processor, commit string) *messages.DebugSession {
 	store, err := url.Parse(p.GetGitrepo())
-	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) || s.noDebugging || p.GetApart() || p.GetUseContainer() {
+	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) || s.noDebugging || p.GetApart() || p.GetUseContainer() || p.GetUpload() != "" {
 		return nil
 	}
 	session := new(messages.DebugSession)

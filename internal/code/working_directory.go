@@ -32,7 +32,7 @@ const WorkingDirectoryFile = "working-directory"
 func (s *Source) saveOf(p *messages.Processor, commit string) *saves.Save {
 	store, err := url.Parse(p.GetGitrepo())
 	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) || !gitrepo.IsHash(commit) || s.noDebugging || p.GetApart() || p.GetUseContainer() ||
-		p.GetBuild()+p.GetPython()+p.GetRequirements() != "" {
+		p.GetBuild()+p.GetPython()+p.GetRequirements()+p.GetUpload() != "" {
 		return nil
 	}
 	if save := saves.Open(store.Path, commit); save != nil && save.App == p.GetApp() && save.Module == p.GetModule() {
@@ -45,7 +45,7 @@ func (s *Source) saveOf(p *messages.Processor, commit string) *saves.Save {
 // that a node will not run the save in place.
 func checkSibling(p *messages.Processor, commit string) error {
 	store, err := url.Parse(p.GetGitrepo())
-	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) {
+	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) || p.GetUpload() != "" {
 		return nil
 	}
 	if save := saves.Open(store.Path, commit); save != nil && save.Sibling != "" {

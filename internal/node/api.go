@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/node/codestore"
 	"github.com/elasticcode/flow/internal/node/status"
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
@@ -13,8 +14,16 @@ import (
 // newAPI makes the public API over this node.
 func (n *Node) newAPI() *api.API {
 	return api.New(api.Config{Node: n.self.Node, Name: n.self.Name, Version: messages.Version, Logger: n.log, Connections: n.boundary.Conns, Ready: n.ready, AtMinLevel: n.model.AtMinLevel, Metrics: n.metrics.Registry, SocketTotals: n.socketTotals, SocketProblems: n.replicas.SocketProblems, Demand: n.demand.Report, Reader: apiReads{n},
-		Backup: n.snapshots.Backup, Snapshots: n.snapshots.Hold, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.continuous.Check, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.SQL, Expressions: n.boundary.Expressions, Traced: n.config.Traced(), Access: n.access()},
+		Backup: n.snapshots.Backup, Snapshots: n.snapshots.Hold, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.continuous.Check, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Uploads: n.uploads(), Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.SQL, Expressions: n.boundary.Expressions, Traced: n.config.Traced(), Access: n.access()},
 		n.apiCluster(), n.model, n.code.Source, networkInfo{n.status, n})
+}
+
+// uploads returns nil if the node's builds would not use an upload.
+func (n *Node) uploads() api.Uploads {
+	if n.code.Cache == nil || !n.codeStore.StoresCode() {
+		return nil
+	}
+	return codestore.Uploads{Cache: n.code.Cache, Code: n.codeStore}
 }
 
 // networkInfo tells of nodes and groups, and of what goes on at a node.

@@ -68,7 +68,7 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		n.fromMinLevel(&controller.SocketExpirer{Model: n.model, Replicas: n.replicas, Router: n.router, Now: n.boundary.Now, Log: n.log}),
 		n.fromMinLevel(&controller.QueueExpirer{Model: n.model, Replicas: n.replicas, Router: n.router, Now: n.boundary.Now, Log: n.log}),
 		n.fromMinLevel(n.newCodeSweeper()),
-		n.fromMinLevel(&controller.Packer{Model: n.model, Router: n.router, Blobs: n.blobs, Secrets: n.secrets, CodeStore: n.codeStore,
+		n.fromMinLevel(&controller.Packer{Model: n.model, Router: n.router, Secrets: n.secrets, CodeStore: n.codeStore,
 			TestClock: n.config.TestClock, Pack: n.code.Pack, Log: n.log}),
 		n.fromMinLevel(n.demand),
 		n.fromMinLevel(n.accessMode),

@@ -182,6 +182,8 @@ const (
 	// ObjectsDeleteRepositoryProcedure is the fully-qualified name of the Objects's DeleteRepository
 	// RPC.
 	ObjectsDeleteRepositoryProcedure = "/flow.v1.Objects/DeleteRepository"
+	// ObjectsPrepareUploadProcedure is the fully-qualified name of the Objects's PrepareUpload RPC.
+	ObjectsPrepareUploadProcedure = "/flow.v1.Objects/PrepareUpload"
 	// ObjectsPreviewScheduleProcedure is the fully-qualified name of the Objects's PreviewSchedule RPC.
 	ObjectsPreviewScheduleProcedure = "/flow.v1.Objects/PreviewSchedule"
 	// OperationsGetBlobUsageProcedure is the fully-qualified name of the Operations's GetBlobUsage RPC.
@@ -1356,6 +1358,10 @@ type ObjectsClient interface {
 	// Deletes a stored repository with all of its commits. It fails if a processor uses the
 	// repository.
 	DeleteRepository(context.Context, *connect.Request[messages.DeleteRepositoryRequest]) (*connect.Response[messages.DeleteRepositoryResponse], error)
+	// Reports whether a commit of a local repository must be uploaded. If so, post a git pack without
+	// deltas to `/flow.v1.Commits`, with the query parameters `processor`, `gitrepo`, `commit` and
+	// `base`. The same user can then deploy the commit for a day, by setting `Processor.upload`.
+	PrepareUpload(context.Context, *connect.Request[messages.PrepareUploadRequest]) (*connect.Response[messages.PrepareUploadResponse], error)
 	// Returns the next five ticks of a cron expression without creating a schedule.
 	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
@@ -1533,6 +1539,12 @@ func NewObjectsClient(httpClient connect.HTTPClient, baseURL string, opts ...con
 			connect.WithSchema(objectsMethods.ByName("DeleteRepository")),
 			connect.WithClientOptions(opts...),
 		),
+		prepareUpload: connect.NewClient[messages.PrepareUploadRequest, messages.PrepareUploadResponse](
+			httpClient,
+			baseURL+ObjectsPrepareUploadProcedure,
+			connect.WithSchema(objectsMethods.ByName("PrepareUpload")),
+			connect.WithClientOptions(opts...),
+		),
 		previewSchedule: connect.NewClient[messages.PreviewScheduleRequest, messages.ScheduleInfo](
 			httpClient,
 			baseURL+ObjectsPreviewScheduleProcedure,
@@ -1571,6 +1583,7 @@ type objectsClient struct {
 	readRepository   *connect.Client[messages.ReadRepositoryRequest, messages.ReadRepositoryResponse]
 	listRepositories *connect.Client[messages.ListRepositoriesRequest, messages.ListRepositoriesResponse]
 	deleteRepository *connect.Client[messages.DeleteRepositoryRequest, messages.DeleteRepositoryResponse]
+	prepareUpload    *connect.Client[messages.PrepareUploadRequest, messages.PrepareUploadResponse]
 	previewSchedule  *connect.Client[messages.PreviewScheduleRequest, messages.ScheduleInfo]
 }
 
@@ -1709,6 +1722,11 @@ func (c *objectsClient) DeleteRepository(ctx context.Context, req *connect.Reque
 	return c.deleteRepository.CallUnary(ctx, req)
 }
 
+// PrepareUpload calls flow.v1.Objects.PrepareUpload.
+func (c *objectsClient) PrepareUpload(ctx context.Context, req *connect.Request[messages.PrepareUploadRequest]) (*connect.Response[messages.PrepareUploadResponse], error) {
+	return c.prepareUpload.CallUnary(ctx, req)
+}
+
 // PreviewSchedule calls flow.v1.Objects.PreviewSchedule.
 func (c *objectsClient) PreviewSchedule(ctx context.Context, req *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
 	return c.previewSchedule.CallUnary(ctx, req)
@@ -1778,6 +1796,10 @@ type ObjectsHandler interface {
 	// Deletes a stored repository with all of its commits. It fails if a processor uses the
 	// repository.
 	DeleteRepository(context.Context, *connect.Request[messages.DeleteRepositoryRequest]) (*connect.Response[messages.DeleteRepositoryResponse], error)
+	// Reports whether a commit of a local repository must be uploaded. If so, post a git pack without
+	// deltas to `/flow.v1.Commits`, with the query parameters `processor`, `gitrepo`, `commit` and
+	// `base`. The same user can then deploy the commit for a day, by setting `Processor.upload`.
+	PrepareUpload(context.Context, *connect.Request[messages.PrepareUploadRequest]) (*connect.Response[messages.PrepareUploadResponse], error)
 	// Returns the next five ticks of a cron expression without creating a schedule.
 	PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
 }
@@ -1951,6 +1973,12 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 		connect.WithSchema(objectsMethods.ByName("DeleteRepository")),
 		connect.WithHandlerOptions(opts...),
 	)
+	objectsPrepareUploadHandler := connect.NewUnaryHandler(
+		ObjectsPrepareUploadProcedure,
+		svc.PrepareUpload,
+		connect.WithSchema(objectsMethods.ByName("PrepareUpload")),
+		connect.WithHandlerOptions(opts...),
+	)
 	objectsPreviewScheduleHandler := connect.NewUnaryHandler(
 		ObjectsPreviewScheduleProcedure,
 		svc.PreviewSchedule,
@@ -2013,6 +2041,8 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 			objectsListRepositoriesHandler.ServeHTTP(w, r)
 		case ObjectsDeleteRepositoryProcedure:
 			objectsDeleteRepositoryHandler.ServeHTTP(w, r)
+		case ObjectsPrepareUploadProcedure:
+			objectsPrepareUploadHandler.ServeHTTP(w, r)
 		case ObjectsPreviewScheduleProcedure:
 			objectsPreviewScheduleHandler.ServeHTTP(w, r)
 		default:
@@ -2130,6 +2160,10 @@ func (UnimplementedObjectsHandler) ListRepositories(context.Context, *connect.Re
 
 func (UnimplementedObjectsHandler) DeleteRepository(context.Context, *connect.Request[messages.DeleteRepositoryRequest]) (*connect.Response[messages.DeleteRepositoryResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.DeleteRepository is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) PrepareUpload(context.Context, *connect.Request[messages.PrepareUploadRequest]) (*connect.Response[messages.PrepareUploadResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.PrepareUpload is not implemented"))
 }
 
 func (UnimplementedObjectsHandler) PreviewSchedule(context.Context, *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {

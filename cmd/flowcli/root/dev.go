@@ -14,7 +14,8 @@ func devSpawner(c *cli.CLI) dev.Spawner {
 	return dev.Spawner{
 		Flags: spawn.New(c).Flags(),
 		Deploy: func(ctx context.Context, d dev.Deployment) error {
-			cmd := spawn.NewWithOptions(c, spawn.DevOptions{WorkingFiles: true, Terse: d.Terse, Replace: d.Replace, Name: d.Processor, BeforeChange: d.BeforeChange, AfterChange: d.AfterChange})
+			cmd := spawn.NewWithOptions(c, spawn.DevOptions{WorkingFiles: true, Terse: d.Terse, Replace: d.Replace, Name: d.Processor, BeforeUpload: d.BeforeUpload,
+				BeforeChange: d.BeforeChange, AfterChange: d.AfterChange})
 			cmd.SilenceErrors, cmd.SilenceUsage = true, true
 			cmd.SetArgs(d.Arguments)
 			err := cmd.ExecuteContext(ctx)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -39,7 +40,33 @@ func GitWith(ctx context.Context, dir, input string, args ...string) (string, er
 }
 
 // FileURL returns the address of a local repository.
-func FileURL(path string) string { return (&url.URL{Scheme: "file", Path: path}).String() }
+func FileURL(path string) string {
+	if path = filepath.ToSlash(path); hasDrive("/" + path) {
+		path = "/" + path // the drive would otherwise be the host
+	}
+	return (&url.URL{Scheme: "file", Path: path}).String()
+}
+
+// PathOf returns the path that a repository's address names, or "" if that is not a path.
+func PathOf(address string) string {
+	if filepath.IsAbs(address) {
+		return address
+	}
+	escaped, local := strings.CutPrefix(address, "file://")
+	path, err := url.PathUnescape(escaped)
+	if !local || err != nil {
+		return ""
+	}
+	if runtime.GOOS == "windows" && hasDrive(path) {
+		path = path[1:]
+	}
+	return filepath.FromSlash(path)
+}
+
+// hasDrive reports whether the path of a URL starts with a drive of Windows, as in /C:/code.
+func hasDrive(path string) bool {
+	return len(path) >= 4 && path[0] == '/' && path[1] != '/' && path[2:4] == ":/"
+}
 
 // IsRelativePath reports whether an address starts with . or .. as a path element.
 func IsRelativePath(typed string) bool {

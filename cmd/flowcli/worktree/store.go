@@ -45,9 +45,9 @@ func DirectoryOf(repository string) string {
 		return ""
 	}
 	if !IsStore(repository) {
-		return at.Path
+		return PathOf(repository)
 	}
-	dir, err := os.ReadFile(filepath.Join(at.Path, code.WorkingDirectoryFile))
+	dir, err := os.ReadFile(filepath.Join(PathOf(repository), code.WorkingDirectoryFile))
 	if err != nil {
 		return ""
 	}
@@ -61,18 +61,17 @@ func IsGone(repository string) bool {
 	if err != nil || at.Scheme != "file" || at.Host != "" {
 		return false
 	}
-	_, err = os.Stat(cmp.Or(DirectoryOf(repository), at.Path))
+	_, err = os.Stat(cmp.Or(DirectoryOf(repository), PathOf(repository)))
 	return errors.Is(err, fs.ErrNotExist)
 }
 
 // IsAbandoned reports whether dev alone has deployed a processor, from a directory that no longer exists.
 func IsAbandoned(ctx context.Context, processor *messages.Object) bool {
 	repository := processor.GetProcessor().GetGitrepo()
-	at, err := url.Parse(repository)
-	if err != nil || !IsStore(repository) || DirectoryOf(repository) == "" || !IsGone(repository) {
+	if !IsStore(repository) || DirectoryOf(repository) == "" || !IsGone(repository) {
 		return false
 	}
-	keys, err := Git(ctx, at.Path, "config", "--file", filepath.Join(".git", "config"), "--list", "--name-only")
+	keys, err := Git(ctx, PathOf(repository), "config", "--file", filepath.Join(".git", "config"), "--list", "--name-only")
 	return err == nil && !slices.ContainsFunc(strings.Fields(keys), func(key string) bool { return key == ReplacedKey || key == SpawnedPrefix+processor.Id })
 }
 
@@ -82,7 +81,7 @@ func HasSavesOf(store, repository string) bool {
 	if err != nil || at.Host != "" {
 		return false
 	}
-	dir, err := filepath.EvalSymlinks(at.Path)
+	dir, err := filepath.EvalSymlinks(PathOf(repository))
 	if err != nil {
 		return false
 	}

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/google/uuid"
@@ -43,7 +44,18 @@ func (c *Change) fresh() (*messages.Object, []string, error) {
 			fields = append(fields, "processor.auto")
 		}
 	}
+	if p := o.GetProcessor(); p != nil && c.rereadsRepository() && !p.External && !p.BuiltinEcho {
+		keepsUpload := c.upload == nil && c.Action == Alter && p.SameSource(c.Before.stored.GetProcessor())
+		if upload := *cmp.Or(c.upload, new(string)); !keepsUpload && upload != p.Upload {
+			p.Upload, fields = upload, append(fields, "processor.upload")
+		}
+	}
 	return o, fields, nil
+}
+
+// rereadsRepository reports whether a change of a processor resolves its branch, tag or commit.
+func (c *Change) rereadsRepository() bool {
+	return c.Action != Alter || slices.ContainsFunc(c.Words, func(w word) bool { return w.code && w.field != "processor.overrides" })
 }
 
 // reads returns what a change needs to inspect in a repository, or nil. A code override keeps the
@@ -57,7 +69,7 @@ func (c *Change) reads(o *messages.Object) *messages.Processor {
 		return nil
 	}
 	p = proto.CloneOf(p)
-	if c.Action == Alter && !slices.ContainsFunc(c.Words, func(w word) bool { return w.code && w.field != "processor.overrides" }) {
+	if !c.rereadsRepository() {
 		if p.Commit = messages.RepositoryCommit(p.ResolvedCommit); p.CanaryRun != nil && p.Serving.Gitrepo == p.Gitrepo {
 			p.Commit = messages.RepositoryCommit(p.Serving.Commit)
 		}

@@ -22,8 +22,9 @@ type Change struct {
 	Reference
 	Action        string
 	Before, After *Object
-	Words         []word // keys that differ
-	commit        string // new head of the branch, if nothing else differs
+	Words         []word  // keys that differ
+	commit        string  // new head of the branch, if nothing else differs
+	upload        *string // the new Processor.upload, if the request has one
 }
 
 // Diff compares the current state with a document, and returns the changes in an order in which they

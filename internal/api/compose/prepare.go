@@ -118,6 +118,9 @@ func (s *Service) compare(p *plan, view kv.View, applied uint64, owner string, f
 		if c.Action == Left {
 			continue
 		}
+		if upload, ok := p.request.Uploads[c.Name]; ok {
+			c.upload = &upload
+		}
 		if c.Action != Remove {
 			o, _, err := c.fresh()
 			if err != nil {
@@ -213,7 +216,7 @@ func (p *plan) codeOf(c *Change, found map[string]*code) *code {
 
 // keyOf returns the cache key of a repository read. The deployed code is part of it, because it can decide the edition.
 func keyOf(p *messages.Processor) string {
-	b, _ := proto.MarshalOptions{Deterministic: true}.Marshal(&messages.Processor{Gitrepo: p.Gitrepo, Branch: p.Branch, Commit: p.Commit, Gittag: p.Gittag,
+	b, _ := proto.MarshalOptions{Deterministic: true}.Marshal(&messages.Processor{Gitrepo: p.Gitrepo, Branch: p.Branch, Commit: p.Commit, Gittag: p.Gittag, Upload: p.Upload,
 		Module: p.Module, App: p.App, Modulepath: p.Modulepath, Python: p.Python, Overrides: p.Overrides,
 		Edition: p.Edition, ResolvedCommit: p.ResolvedCommit, CommitEdition: p.CommitEdition, Serving: p.Serving,
 		UseContainer: p.UseContainer, ContainerImage: p.ContainerImage, ContainerVersion: p.ContainerVersion})

@@ -10,10 +10,10 @@ import (
 )
 
 // revision is a repository and the branch, tag or commit that a processor names in it.
-type revision struct{ repository, branch, tag, commit string }
+type revision struct{ repository, branch, tag, commit, upload string }
 
 func revisionOf(p *messages.Processor) revision {
-	return revision{p.GetGitrepo(), p.GetBranch(), p.GetGittag(), p.GetCommit()}
+	return revision{p.GetGitrepo(), p.GetBranch(), p.GetGittag(), p.GetCommit(), p.GetUpload()}
 }
 
 // read inspects each distinct module once, and resolves each revision once. Processors that name

@@ -42,6 +42,9 @@ var fieldsWithoutCases = []struct{ method, paths, reason string }{
 	{"Access/CreateScopedToken", "actor_id call class lifetime methods subject watch", "They need authentication. See scoped_test.go in package api."},
 	{"Access/LoginOIDC", "code verifier", "They need a provider. See TestOIDCLoginRejectsInvalidTokensAndCodes."},
 	{"Objects/Update", "old_password", "It needs authentication. See TestChangingOwnPasswordNeedsTheOldOne."},
+	{"Objects/PrepareUpload", "bases branch commit gitrepo gittag pinned processor", "They need repositories. See uploads_test.go in sim/features."},
+	{"Compose/Plan", "uploads", "It needs an uploaded commit. See uploads_test.go in sim/features."},
+	{"Compose/Apply", "uploads", "It needs an uploaded commit. See uploads_test.go in sim/features."},
 	{"Operations/GetBlobUsage", "check", "It needs a lost blob. See TestBlobsInAStoreThatRefusesReadsAreUnavailable."},
 	{"Operations/Import", "uploads", "It needs an uploaded blob. See TestExportAndImportGiveEqualActors."},
 }

@@ -57,6 +57,12 @@ func as(ctx context.Context, user string) context.Context {
 	return context.WithValue(ctx, byKey{}, by)
 }
 
+// User returns the name of the user who has sent a unary request.
+func User(ctx context.Context) string {
+	by, _ := ctx.Value(byKey{}).(*messages.By)
+	return by.GetUser()
+}
+
 // Sign records the requester in a model change.
 func Sign(ctx context.Context, change proto.Message) {
 	by, _ := ctx.Value(byKey{}).(*messages.By)

@@ -175,7 +175,8 @@ func (g *Guard) LendsKeys(ctx context.Context, repository string) (ok bool) {
 			return nil
 		}
 		ok = slices.ContainsFunc(model.Processors(view), func(o *messages.Object) bool {
-			return o.GetProcessor().Gitrepo == repository && !o.GetProcessor().BuiltinEcho && who.mayOn(view, o, access.ViewProcessorCode, access.EditProcessorCode)
+			p := o.GetProcessor() // nobody has checked that the author of an upload may read its path
+			return p.Gitrepo == repository && !p.BuiltinEcho && p.Upload == "" && who.mayOn(view, o, access.ViewProcessorCode, access.EditProcessorCode)
 		})
 		return nil
 	})

@@ -27,8 +27,8 @@ func (o *Service) known(ctx context.Context, name string, at *messages.Processor
 		return nil, err
 	}
 	p.Commit, p.Gittag, p.Overrides, p.Edition = messages.RepositoryCommit(at.GetCommit()), "", nil, cmp.Or(at.GetEdition(), p.Edition)
-	if at.GetBranch() != "" {
-		p.Branch = at.Branch
+	if at.GetBranch() != "" && at.Branch != p.Branch {
+		p.Branch, p.Upload = at.Branch, ""
 	}
 	return p, nil
 }

@@ -41,6 +41,9 @@ type Service struct {
 	Blobs  *blobs.Service
 	Levels *levelgate.Gate
 
+	// Uploads is nil if the node accepts no uploads.
+	Uploads backend.Uploads
+
 	searches conversionSearches
 
 	cluster backend.Cluster
@@ -184,6 +187,9 @@ func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages
 // cannot be reached is an answer for them: as UNAVAILABLE, which is about the
 // network, the client would send the request to every node, again and again.
 func (o *Service) inspect(ctx context.Context, p *messages.Processor) (*messages.InspectResponse, error) {
+	if err := o.loadUpload(ctx, p, nil); err != nil {
+		return nil, err
+	}
 	return o.inspectWith(ctx, p, o.guard.LendsKeys(ctx, p.Gitrepo))
 }
 

@@ -14,6 +14,9 @@ import (
 // inspectProject inspects a processor's code, and adds its table. If the processor names no code, the
 // table in the repository's root selects it.
 func (o *Service) inspectProject(ctx context.Context, p *messages.Processor) (*messages.InspectResponse, error) {
+	if err := o.loadUpload(ctx, p, nil); err != nil {
+		return nil, err
+	}
 	p = proto.CloneOf(p)
 	keys := o.guard.LendsKeys(ctx, p.Gitrepo)
 	p.Apart = !keys

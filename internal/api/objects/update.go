@@ -30,7 +30,7 @@ const (
 // codeFields name the code that a processor runs: when one changes, the
 // functions are read again.
 var codeFields = []string{"processor.gitrepo", "processor.branch", "processor.commit", "processor.gittag", "processor.module", "processor.modulepath", overridesField,
-	"processor.use_container", "processor.container_image", "processor.container_version", "processor.app", "processor.edition"}
+	"processor.use_container", "processor.container_image", "processor.container_version", "processor.app", "processor.edition", uploadField}
 
 func (o *Service) Update(ctx context.Context, request *connect.Request[messages.UpdateRequest]) (*connect.Response[messages.ObjectResponse], error) {
 	m, op := request.Msg, "update"
@@ -120,11 +120,17 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 		if update.Expect == 0 {
 			update.Expect = object.Version
 		}
+		if err := settleUpload(op, object, update); err != nil {
+			return nil, err
+		}
 		processor := merged.GetProcessor()
-		keys := o.guard.LendsKeys(ctx, processor.Gitrepo) || processor.Gitrepo == object.GetProcessor().Gitrepo
+		keys := o.guard.LendsKeys(ctx, processor.Gitrepo) || processor.Gitrepo == object.GetProcessor().Gitrepo && object.GetProcessor().Upload == ""
 		// Scaling can change a processor more often than its repository can be read.
 		settings := proto.CloneOf(processor)
 		if settings.Target, settings.Shortfall = 0, 0; !proto.Equal(settings, inspected) {
+			if err := o.loadUpload(ctx, processor, object); err != nil {
+				return nil, err
+			}
 			if found, err = o.inspectWith(ctx, processor, keys); err != nil {
 				return nil, err
 			}

@@ -19,6 +19,9 @@ func (o *Service) ListCommits(ctx context.Context, request *connect.Request[mess
 	defer cancel()
 	response := &messages.ListCommitsResponse{}
 	p, err := o.known(bounded, request.Msg.Processor, nil)
+	if err == nil {
+		err = o.loadUpload(bounded, p, nil)
+	}
 	if history, ok := o.source.(backend.Commits); ok && err == nil && !p.BuiltinEcho && !p.RunsExternally() {
 		response.Commits, err = history.Commits(bounded, p)
 	}

@@ -76,7 +76,7 @@ func write(ctx context.Context, source Source, after []*messages.Position, to io
 	if err := blobs.prepare(ctx); err != nil {
 		return err
 	}
-	for i := range held {
+	for _, i := range readOrder(header.Groups) {
 		if held[i], err = source.Snapshot(ctx, messages.GroupID(i), header.After); err != nil {
 			return err
 		}
@@ -126,10 +126,24 @@ func write(ctx context.Context, source Source, after []*messages.Position, to io
 	return w.Close()
 }
 
+// readOrder returns the groups, with that of uploads last. No message links an upload to its deployment, so
+// archive.Fit would not notice if only the deployment were in the backup.
+func readOrder(groups int) (order []int) {
+	for i := range groups {
+		if i != int(messages.UploadsGroup) {
+			order = append(order, i)
+		}
+	}
+	if len(order) < groups {
+		order = append(order, int(messages.UploadsGroup))
+	}
+	return order
+}
+
 // LogEnds returns the current end of each group's log.
 func (s Source) LogEnds(ctx context.Context) ([]uint64, error) {
 	all := make([]uint64, s.Header.Groups)
-	for i := range all {
+	for _, i := range readOrder(len(all)) {
 		var err error
 		if all[i], err = s.ReadIndex(ctx, messages.GroupID(i)); err != nil {
 			return nil, err

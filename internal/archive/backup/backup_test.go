@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/archive"
@@ -105,3 +106,19 @@ type unreadableState struct {
 }
 
 func (u unreadableState) State(context.Context, io.Writer) error { return u.err }
+
+// A deployment follows its upload. Any state or position that has it must be older than that of the uploads.
+func TestBackupReadsTheGroupOfUploadsLast(t *testing.T) {
+	source := sourceOf(&busyGroup{fakeSnapshot: &fakeSnapshot{}}, &busyGroup{fakeSnapshot: &fakeSnapshot{}}, &busyGroup{fakeSnapshot: &fakeSnapshot{}})
+	var snapshots, ends []messages.GroupID
+	snapshot := source.Snapshot
+	source.Snapshot = func(ctx context.Context, id messages.GroupID, after []uint64) (Snapshot, error) {
+		snapshots = append(snapshots, id)
+		return snapshot(ctx, id, after)
+	}
+	source.ReadIndex = func(_ context.Context, id messages.GroupID) (uint64, error) { ends = append(ends, id); return 0, nil }
+	want := []messages.GroupID{messages.Meta, 2, messages.UploadsGroup}
+	if err := Write(t.Context(), source, nil, io.Discard); err != nil || !slices.Equal(snapshots, want) || !slices.Equal(ends, want) {
+		t.Errorf("got the snapshots %v, the ends %v and the error %v", snapshots, ends, err)
+	}
+}

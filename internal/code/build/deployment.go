@@ -3,6 +3,7 @@ package build
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/elasticcode/flow/messages"
@@ -24,15 +25,18 @@ func (d *Deployment) Warn(format string, args ...any) {
 	}
 }
 
-// ReadPack returns the commit's pack. It is empty if the network has none.
-func (d *Deployment) ReadPack(ctx context.Context) (pack []byte, err error) {
-	for {
-		stored, err := d.Store(ctx, &messages.CodeRequest{Query: &messages.CodeQuery{Commit: d.Commit, Pack: true}, Offset: uint64(len(pack))})
+// CopyPack writes the commit's pack, and reports whether the network has one.
+func (d *Deployment) CopyPack(ctx context.Context, to io.Writer) (found bool, err error) {
+	for offset := uint64(0); ; {
+		stored, err := d.Store(ctx, &messages.CodeRequest{Query: &messages.CodeQuery{Commit: d.Commit, Pack: true}, Offset: offset})
 		if err != nil {
-			return nil, err
+			return false, err
 		}
-		if pack = append(pack, stored.Pack...); len(stored.Pack) == 0 || uint64(len(pack)) >= stored.PackSize {
-			return pack, nil
+		if _, err := to.Write(stored.Pack); err != nil {
+			return false, err
+		}
+		if offset += uint64(len(stored.Pack)); len(stored.Pack) == 0 || offset >= stored.PackSize {
+			return offset > 0, nil
 		}
 	}
 }

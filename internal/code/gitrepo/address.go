@@ -22,6 +22,7 @@ type Address struct {
 	stored  string // the name of a repository that the network stores; empty otherwise
 	secrets []string
 
+	uploaded bool                // the path is on a user's machine
 	lent     bool                // the credentials in url are the list's, and are for this repository alone
 	deploy   *deployKey          // nil: over ssh, the keys of the node's user are offered
 	redirect func(Address) error // says whether a fetch may go on to another address; nil: to any
@@ -203,6 +204,9 @@ func (a Address) ssh() (host, port, path string) {
 // must not read, from this node's mirror, what another's let it fetch.
 func (a Address) key() string {
 	text := a.url
+	if a.uploaded {
+		text += " uploaded"
+	}
 	if a.deploy != nil {
 		text += " " + a.deploy.String()
 	}

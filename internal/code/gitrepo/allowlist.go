@@ -39,6 +39,9 @@ func (s *Mirrors) Admit(ctx context.Context, repository string) (a Address, err 
 	if err := admit(a); err != nil {
 		return a, err
 	}
+	if s.upload != "" {
+		return s.admitUpload(a, admit)
+	}
 	if a.stored != "" && s.limited {
 		return a, messages.Errorf(messages.Denied, "read repository", a.shown, "the repository does not exist, or you do not have permission to view its code").
 			WithHint("to deploy from this repository, you need the permission VIEW_PROCESSOR_CODE on %s", a.stored)
@@ -46,6 +49,7 @@ func (s *Mirrors) Admit(ctx context.Context, repository string) (a Address, err 
 	allowed := longestAllow(list, a)
 	if s.limited && (a.path != "" || a.isSSH()) && allowed == nil && len(s.rules.allow) == 0 {
 		return a, messages.Errorf(messages.Denied, "read repository", a.shown, "only admins can use a repository that is on the node's disk or that needs the node's SSH keys").
+			WithCode(messages.ErrorCode_UNREADABLE_PATH).
 			WithHint("use an https:// address, or ask an admin to allow it: flowcli add repository '%s'", a.shown)
 	}
 	if allowed.GetSecret() != "" && len(a.secrets) == 0 {

@@ -28,7 +28,7 @@ type ModuleFinder func(*object.Tree, *messages.Processor) (module.Module, error)
 func (s *Mirrors) Checkout(ctx context.Context, p *messages.Processor, find ModuleFinder, progress func(string)) (build.Checkout, error) {
 	c, err := s.checkoutFrom(ctx, p.GetGitrepo(), p, find, progress)
 	plain := plainAddress(p.GetGitrepo())
-	if err == nil || p.GetResolvedCommit() == "" || plain == p.GetGitrepo() {
+	if err == nil || p.GetResolvedCommit() == "" || s.upload != "" || plain == p.GetGitrepo() {
 		return c, err
 	}
 	// The commit may have been found when # and what follows was left out of

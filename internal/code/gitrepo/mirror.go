@@ -38,6 +38,7 @@ type Mirror struct {
 	read    storedrepo.Reader
 
 	listTimeout time.Duration // 0 if there is no limit
+	commit      string        // the only commit of a repository that was created from a pack; empty otherwise
 }
 
 // defaultReference is where a mirror keeps what the repository's HEAD points to.
@@ -55,6 +56,9 @@ func (s *Mirrors) WithMirror(ctx context.Context, repository string, f func(*Mir
 	}
 	defer hold.Unlock()
 	m := &Mirror{address: a, dir: filepath.Join(s.cache.Dir, "mirrors", a.key()+".git"), git: s.Git, lock: hold.File, logger: s.cache.Logger, read: s.Stored}
+	if a.uploaded {
+		return s.withUpload(ctx, m, f)
+	}
 	if err := m.open(); err != nil {
 		return m.failure(err)
 	}
@@ -77,8 +81,11 @@ func (m *Mirror) Key() string { return m.address.key() }
 var errBroken = errors.New("this node's copy of the repository is corrupt")
 
 func (m *Mirror) open() (err error) {
-	options := filesystem.Options{LargeObjectThreshold: largeFile}
-	m.store = filesystem.NewStorageWithOptions(osfs.New(m.dir, osfs.WithBoundOS()), cache.NewObjectLRUDefault(), options)
+	options, cached := filesystem.Options{LargeObjectThreshold: largeFile}, cache.DefaultMaxSize
+	if m.commit != "" { // without deltas, a larger cache would only keep the commit in memory
+		options.LargeObjectThreshold, cached = int64(cache.MiByte), 2*cache.MiByte
+	}
+	m.store = filesystem.NewStorageWithOptions(osfs.New(m.dir, osfs.WithBoundOS()), cache.NewObjectLRU(cached), options)
 	m.repo, err = git.Open(m.store, nil)
 	if errors.Is(err, git.ErrRepositoryNotExists) {
 		m.repo, err = git.Init(m.store, nil)
@@ -169,10 +176,10 @@ func (m *Mirror) reachable() error {
 		if errors.As(err, &path) {
 			err = path.Err
 		}
-		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "%v", err).WithHint("%s", pathHint(err))
+		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "%v", err).WithCode(messages.ErrorCode_UNREADABLE_PATH).WithHint("%s", pathHint(err))
 	}
 	if _, err := git.PlainOpenWithOptions(m.address.path, &git.PlainOpenOptions{EnableDotGitCommonDir: true}); errors.Is(err, git.ErrRepositoryNotExists) {
-		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "not a git repository").
+		return messages.Errorf(messages.NotFound, "read repository", m.address.shown, "not a git repository").WithCode(messages.ErrorCode_UNREADABLE_PATH).
 			WithHint("create one with git init, git add and git commit")
 	}
 	return nil
@@ -183,7 +190,7 @@ func pathHint(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
 		return "grant read permission to the user who runs the nodes"
 	}
-	return "check that the path exists on every node; for a remote repository, use an https:// or ssh:// address"
+	return "check that the path exists on every node, or run flowcli spawn in the repository to upload its commit; for a remote repository, use an https:// or ssh:// address"
 }
 
 // failure is an error of the repository as people may see it.

@@ -21,6 +21,7 @@ type Mirrors struct {
 	deployment *build.Deployment         // nil unless the network stores the code that is being prepared
 	obstacles  *diskcache.Memo[[]byte]   // the reasons why commits have no pack
 	compared   *diskcache.Memo[[]string] // the changes of checkouts
+	upload     string                    // the uploaded commit that replaces the repository; empty if there is none
 	replace    bool                      // a checkout with changes is replaced
 }
 

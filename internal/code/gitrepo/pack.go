@@ -6,30 +6,38 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/filemode"
-	"github.com/go-git/go-git/v5/plumbing/format/packfile"
 	"github.com/go-git/go-git/v5/plumbing/object"
 
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/diskcache"
+	"github.com/elasticcode/flow/internal/code/gitpack"
 	"github.com/elasticcode/flow/messages"
 )
 
 // listTimeout limits how long a git host may take to list its references before a build tries the pack.
 const listTimeout = time.Minute
 
-// Pack returns a git pack with a commit and its files, but no history. It returns nil if the commit
-// cannot be stored or needs no pack. Unless fetch is set, it also returns nil if this node lacks the commit.
-func (s *Mirrors) Pack(ctx context.Context, repository, commit string, fetch bool) (pack []byte, err error) {
+// packSuffix follows the commit in the name of a repository that was created from a pack.
+const packSuffix = "-pack"
+
+// storedLimits accepts every pack that the network has stored.
+var storedLimits = gitpack.Limits{Objects: math.MaxUint32, Bytes: math.MaxInt64}
+
+// Pack writes a git pack with a commit and its files, but no history. It writes nothing if the commit
+// cannot be stored or needs no pack. Unless fetch is set, it also writes nothing if this node lacks the commit.
+func (s *Mirrors) Pack(ctx context.Context, repository, commit string, fetch bool, to io.Writer) error {
 	if _, builtin := messages.BuiltinOf(repository); builtin || messages.StoredName(repository) != "" || IsDevelopment(repository) {
-		return nil, nil
+		return nil
 	}
-	err = s.WithMirror(ctx, repository, func(m *Mirror) error {
+	err := s.WithMirror(ctx, repository, func(m *Mirror) error {
 		if !fetch && !m.has(commit) {
 			return nil
 		}
@@ -41,15 +49,12 @@ func (s *Mirrors) Pack(ctx context.Context, repository, commit string, fetch boo
 		if err != nil || obstacle != "" {
 			return err
 		}
-		var out bytes.Buffer
-		_, err = packfile.NewEncoder(&out, m.store, false).Encode(objects, 0)
-		pack = out.Bytes()
-		return err
+		return gitpack.Encode(to, m.store, objects)
 	})
 	if errors.Is(err, messages.Denied) && !fetch { // another server's rules may allow the repository
-		return nil, nil
+		return nil
 	}
-	return pack, err
+	return err
 }
 
 func (m *Mirror) has(commit string) bool {
@@ -104,11 +109,10 @@ func isPointer(file *object.File) bool {
 func (s *Mirrors) withCommit(ctx context.Context, repository string, f func(*Mirror) error) error {
 	d := s.deployment
 	return s.WithMirror(ctx, repository, func(m *Mirror) error {
-		if d == nil || m.address.stored != "" {
+		if d == nil || m.address.stored != "" || m.address.uploaded {
 			return f(m)
 		}
-		// Retire removes this directory like a checkout.
-		unpacked := &Mirror{address: m.address, dir: filepath.Join(s.cache.Dir, "checkouts", m.address.key(), d.Commit+"-pack"), git: m.git, lock: m.lock, logger: m.logger}
+		unpacked := s.unpacked(m, d.Commit)
 		if m.has(d.Commit) || !diskcache.IsReady(unpacked.dir) {
 			m.listTimeout = listTimeout
 			d.Progress("reading " + m.address.shown)
@@ -128,6 +132,12 @@ func (s *Mirrors) withCommit(ctx context.Context, repository string, f func(*Mir
 	})
 }
 
+// unpacked returns the unopened repository for the pack of a mirror's commit. Retire removes it like a checkout.
+func (s *Mirrors) unpacked(m *Mirror, commit string) *Mirror {
+	dir := filepath.Join(s.cache.Dir, "checkouts", m.address.key(), commit+packSuffix)
+	return &Mirror{address: m.address, dir: dir, commit: commit, git: m.git, lock: m.lock, logger: m.logger}
+}
+
 func (s *Mirrors) warnWithoutPack(m *Mirror) {
 	obstacle, _ := s.obstacles.Get(diskcache.Key("pack", s.deployment.Commit), func() ([]byte, int, error) { // the checkout reports any error
 		_, obstacle, err := m.objectsOf(s.deployment.Commit)
@@ -140,12 +150,9 @@ func (s *Mirrors) warnWithoutPack(m *Mirror) {
 
 // unpack creates a repository from the commit's pack. It returns git's failure if there is no pack.
 func unpack(ctx context.Context, d *build.Deployment, to *Mirror, failure error) error {
-	pack, err := d.ReadPack(ctx)
-	if err == nil && len(pack) == 0 || ctx.Err() != nil {
+	found, err := to.download(ctx, d)
+	if err == nil && !found || ctx.Err() != nil {
 		return failure
-	}
-	if err == nil {
-		err = to.fillFromPack(pack, d.Commit)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; cannot read the network's copy of the commit: %v", failure, err)
@@ -154,18 +161,55 @@ func unpack(ctx context.Context, d *build.Deployment, to *Mirror, failure error)
 	return nil
 }
 
-// fillFromPack replaces a repository with a shallow one.
-func (m *Mirror) fillFromPack(pack []byte, commit string) error {
+// download creates the repository from the network's pack, and reports whether there is one. d can be nil.
+func (m *Mirror) download(ctx context.Context, d *build.Deployment) (found bool, err error) {
+	if d == nil {
+		return false, nil
+	}
+	work, err := temporaryFolder(filepath.Dir(m.dir))
+	if err != nil {
+		return false, err
+	}
+	defer os.RemoveAll(work)
+	pack, err := os.Create(filepath.Join(work, "received"))
+	if err != nil {
+		return false, err
+	}
+	defer pack.Close()
+	if found, err = d.CopyPack(ctx, pack); err != nil || !found {
+		return false, err
+	}
+	objects := gitpack.Objects{}
+	if err := objects.Add(pack, storedLimits); err != nil {
+		return true, err
+	}
+	hashes, err := objects.Walk(plumbing.NewHash(m.commit), func(gitpack.Entry) error { return nil })
+	if err != nil {
+		return true, err
+	}
+	return true, m.install(objects, hashes)
+}
+
+// install replaces the repository with a shallow one that has the objects of its commit.
+func (m *Mirror) install(objects gitpack.Objects, hashes []plumbing.Hash) error {
 	if err := m.remake(); err != nil {
 		return err
 	}
-	if err := packfile.UpdateObjectStorage(m.store, bytes.NewReader(pack)); err != nil {
+	dir := filepath.Join(m.dir, "objects", "pack")
+	pack, err := os.Create(filepath.Join(dir, "new-pack"))
+	if err != nil {
 		return err
 	}
-	if _, _, err := m.objectsOf(commit); err != nil { // objects are found by their hashes, so this verifies them
+	var index bytes.Buffer
+	checksum, err := objects.Write(pack, &index, hashes)
+	if err := errors.Join(err, pack.Close()); err != nil {
 		return err
 	}
-	if err := errors.Join(m.store.SetShallow([]plumbing.Hash{plumbing.NewHash(commit)}), diskcache.SyncTree(m.dir)); err != nil {
+	name := filepath.Join(dir, "pack-"+checksum.String())
+	if err := errors.Join(os.Rename(pack.Name(), name+".pack"), os.WriteFile(name+".idx", index.Bytes(), 0o644)); err != nil {
+		return err
+	}
+	if err := errors.Join(m.store.SetShallow([]plumbing.Hash{plumbing.NewHash(m.commit)}), diskcache.SyncTree(m.dir)); err != nil {
 		return err
 	}
 	return diskcache.WriteIn(m.dir, diskcache.ReadyMark, "")

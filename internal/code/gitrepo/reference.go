@@ -24,6 +24,9 @@ const fullHash = 40
 
 // Resolve finds the commit that a processor names.
 func (m *Mirror) Resolve(ctx context.Context, p *messages.Processor) (string, error) {
+	if m.address.uploaded {
+		return m.commit, nil
+	}
 	if c := p.GetCommit(); c != "" {
 		return m.resolveCommit(ctx, c)
 	}

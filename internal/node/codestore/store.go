@@ -52,6 +52,9 @@ func (s *Store) StoredCode(ctx context.Context, r *messages.CodeRequest) (*messa
 	if err != nil || !q.Pack {
 		return stored, err
 	}
+	if stored.PackSize == 0 {
+		return s.readUpload(ctx, o.Id, r)
+	}
 	return stored, s.readPackChunk(ctx, group, stored, min(r.Offset, stored.PackSize))
 }
 

@@ -152,7 +152,31 @@ func (s *CodeSweeper) pruneCode(ctx context.Context, group messages.GroupID, rep
 			return err
 		}
 	}
-	return nil
+	if group != messages.UploadsGroup {
+		return nil
+	}
+	return s.pruneUploads(ctx, rep, all)
+}
+
+// pruneUploads deletes the uploads that are a day old. It keeps those that a processor needs, because a
+// restored network may not have copied them to the processor's home yet.
+func (s *CodeSweeper) pruneUploads(ctx context.Context, rep *replica.Replica, all []processorCode) error {
+	command := &messages.PruneCode{Processor: messages.Uploads}
+	err := rep.View(func(view kv.View, _ uint64) error {
+		command.Commits = storedcode.Unused(view, messages.Uploads, s.Now().UnixMicro())
+		return nil
+	})
+	for _, d := range all {
+		command.Commits = slices.DeleteFunc(command.Commits, d.has)
+		hasUploads := slices.ContainsFunc(d.codes, func(c *messages.Code) bool { return c.GetUpload() != "" })
+		if err == nil && len(command.Commits) > 0 && hasUploads {
+			command.Commits, err = s.withoutPinned(ctx, d.processor, command.Commits)
+		}
+	}
+	if err != nil || len(command.Commits) == 0 {
+		return err
+	}
+	return s.CodeStore.Propose(ctx, messages.UploadsGroup, command)
 }
 
 // withoutPinned removes the commits that calls in any shard are pinned to. Only home stores code, and it

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -121,15 +122,17 @@ func TestPackerStoresACommitAfterAnyFailure(t *testing.T) {
 		key := packKey{id, fmt.Sprintf("%040d", commits)}
 		s.Do(1, &messages.ConfigureProcessor{Processor: id, Name: "p", Commit: key.commit, Status: "running"})
 		p := &Packer{Model: s.Model, CodeStore: &codestore.Store{Model: s.Model, Router: s.Router(r)}, Log: slog.New(slog.DiscardHandler),
-			Pack: func(_ context.Context, repository, _ string, _ bool) ([]byte, error) {
+			Pack: func(_ context.Context, repository, _ string, _ bool, to io.Writer) error {
 				if repository != address {
 					t.Errorf("the packer reads %s, want %s", repository, address)
 				}
-				return []byte("pack"), r.Check("pack")
+				_, err := io.WriteString(to, "pack")
+				return errors.Join(err, r.Check("pack"))
 			}}
 		storeAndRead := func() error {
 			// A partition stores a reference to the processor instead of the credentials.
-			if err := p.store(t.Context(), &messages.Processor{Partition: 1}, key, "https://of-processor:"+id+"@git.invalid/repo"); err != nil {
+			if err := p.store(t.Context(), &messages.Object{Id: id, Spec: &messages.Object_Processor{Processor: &messages.Processor{Partition: 1}}}, key,
+				&messages.Code{Gitrepo: "https://of-processor:" + id + "@git.invalid/repo"}); err != nil {
 				return err
 			}
 			stored, err := p.CodeStore.StoredCode(t.Context(), &messages.CodeRequest{Packages: []byte("a==1"), Query: &messages.CodeQuery{Processor: id, Commit: key.commit, Pack: true}})

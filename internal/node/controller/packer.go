@@ -1,13 +1,13 @@
 package controller
 
 import (
-	"bytes"
 	"context"
+	"io"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/codestore"
 	"github.com/elasticcode/flow/internal/node/replica"
@@ -15,7 +15,6 @@ import (
 	"github.com/elasticcode/flow/internal/node/secrets"
 	"github.com/elasticcode/flow/internal/shardquery"
 	modelsecrets "github.com/elasticcode/flow/internal/state/model/secrets"
-	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -42,11 +41,10 @@ type packTask struct {
 type Packer struct {
 	Model     *replica.Model
 	Router    *cluster.Router
-	Blobs     *blobs.Service
 	Secrets   *secrets.Keyring
 	CodeStore *codestore.Store
 	TestClock bool
-	Pack      func(ctx context.Context, repository, commit string, fetch bool) ([]byte, error)
+	Pack      func(ctx context.Context, repository, commit string, fetch bool, to io.Writer) error
 	Log       *slog.Logger
 
 	tasks  map[packKey]*packTask // since the last review
@@ -120,7 +118,7 @@ func (p *Packer) storeIfDue(ctx context.Context, o *messages.Object, code *messa
 	if task.done || time.Now().Before(task.due) {
 		return task.done
 	}
-	err := p.store(ctx, o.GetProcessor(), key, code.Gitrepo)
+	err := p.store(ctx, o, key, code)
 	if err != nil && task.pause > 0 && ctx.Err() == nil { // the first attempt can reach the partition before the processor
 		p.Log.Warn("cannot store a deployed commit", "processor", o.Name, "commit", key.commit, "error", err)
 	}
@@ -130,14 +128,20 @@ func (p *Packer) storeIfDue(ctx context.Context, o *messages.Object, code *messa
 }
 
 // store stores a commit's pack, unless there is one or this server cannot create it.
-func (p *Packer) store(ctx context.Context, processor *messages.Processor, key packKey, address string) error {
+func (p *Packer) store(ctx context.Context, o *messages.Object, key packKey, code *messages.Code) error {
 	ctx, cancel := context.WithTimeout(ctx, packTimeout)
 	defer cancel()
-	group := shard.Home(processor, shard.StoredCode)
-	stored, err := p.CodeStore.Query(ctx, processor, &messages.CodeQuery{Processor: key.processor, Commit: key.commit})
+	stored, err := p.CodeStore.Query(ctx, o.GetProcessor(), &messages.CodeQuery{Processor: key.processor, Commit: key.commit})
 	if err != nil || stored.PackSize > 0 {
 		return err
 	}
+	if code.Upload != "" {
+		if err = p.CodeStore.CopyUpload(ctx, o, key.commit); err == nil {
+			p.Log.Info("stored a deployed commit", "commit", key.commit)
+		}
+		return err
+	}
+	address := code.Gitrepo
 	if modelsecrets.NamesProcessor(address) {
 		if address, err = p.Model.AddressToRead(address); err != nil {
 			return err
@@ -147,25 +151,13 @@ func (p *Packer) store(ctx context.Context, processor *messages.Processor, key p
 	if err != nil {
 		return err
 	}
-	pack, err := p.Pack(ctx, opened.Gitrepo, key.commit, p.fetch)
-	if err != nil || pack == nil {
-		return err
-	}
-	command := &messages.StoreCode{Processor: key.processor, Commit: key.commit, Pack: pack}
-	if len(pack) > messages.MaxInline {
-		ref, release, err := p.Blobs.Put(ctx, group, bytes.NewReader(pack), uint64(len(pack)))
-		if err != nil {
-			return err
-		}
-		defer release()
-		refs := []messages.Reference{ref}
-		if err := p.Blobs.Bring(ctx, group, refs); err != nil {
-			return err
-		}
-		command.Pack, command.Blob = nil, messages.PackBlobs(refs)
-	}
-	if err = p.CodeStore.Propose(ctx, group, command); err == nil {
-		p.Log.Info("stored a deployed commit", "commit", key.commit, "bytes", len(pack))
+	pack, to := io.Pipe()
+	var writer sync.WaitGroup
+	writer.Go(func() { to.CloseWithError(p.Pack(ctx, opened.Gitrepo, key.commit, p.fetch, to)) })
+	size, err := p.CodeStore.PutPack(ctx, o.GetProcessor(), &messages.StoreCode{Processor: key.processor, Commit: key.commit}, pack)
+	pack.Close()
+	if writer.Wait(); err == nil && size > 0 {
+		p.Log.Info("stored a deployed commit", "commit", key.commit, "bytes", size)
 	}
 	return err
 }

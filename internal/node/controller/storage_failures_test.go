@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/binary"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -136,11 +137,12 @@ func TestPackerRetriesUntilEveryCommitIsStored(t *testing.T) {
 			if fault == "hang" {
 				a.fail("propose")
 			}
-			a.run(&controller.Packer{Model: a.Model, Router: a.router, Blobs: a.blobs, Log: a.Log,
+			a.run(&controller.Packer{Model: a.Model, Router: a.router, Log: a.Log,
 				Secrets:   &secrets.Keyring{Self: a.Self, Keys: keys, Model: a.Model, Members: a.View, Peers: a.Peers, Log: a.Log},
 				CodeStore: &codestore.Store{Model: a.Model, Router: a.router, Blobs: a.blobs},
-				Pack: func(context.Context, string, string, bool) ([]byte, error) {
-					return bytes.Repeat([]byte{1}, messages.MaxInline+1), nil
+				Pack: func(_ context.Context, _, _ string, _ bool, to io.Writer) error {
+					_, err := to.Write(bytes.Repeat([]byte{1}, messages.MaxInline+1))
+					return err
 				}})
 			a.expect(4*time.Second, cmp.Or(map[string]string{"topology": failtest.Err.Error()}[fault], "cannot store"))
 			switch fault {
@@ -168,8 +170,9 @@ func TestPackerRetriesUntilEveryCommitIsStored(t *testing.T) {
 		}
 		a.on("query", func(_ context.Context, n int64) error { return errorIf(n == 1) }) // the pins are read again
 		a.run(&controller.Packer{Model: a.Model, Router: a.router, CodeStore: &codestore.Store{Model: a.Model, Router: a.router}, Log: a.Log,
-			Pack: func(context.Context, string, string, bool) ([]byte, error) {
-				return make([]byte, messages.MaxInline), nil
+			Pack: func(_ context.Context, _, _ string, _ bool, to io.Writer) error {
+				_, err := to.Write(make([]byte, messages.MaxInline))
+				return err
 			}})
 		a.Model.Announce()
 		a.expect(900 * time.Millisecond)

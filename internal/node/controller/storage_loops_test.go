@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/node/codestore"
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/diskwatch"
@@ -167,11 +169,14 @@ func TestPackerStoresDeployedAndPinnedCommitsOnce(t *testing.T) {
 				r.Pins = append(r.Pins, &messages.Pin{Code: code})
 			}
 		}
-		p := controller.Packer{Model: a.Model, Router: a.router, Blobs: a.blobs, CodeStore: store, Log: a.Log}
+		p := controller.Packer{Model: a.Model, Router: a.router, CodeStore: store, Log: a.Log}
 		p.Run(a.t.Context()) // returns, because the node reads no repositories
-		p.Pack = func(_ context.Context, _, commit string, fetch bool) ([]byte, error) {
+		p.Pack = func(_ context.Context, _, commit string, fetch bool, to io.Writer) error {
 			a.Log.Info(fmt.Sprintf("Pack %.1s %t", commit, fetch))
-			return packs[commit[:1]], errorIf(commit[0] == 'b' && a.disk.failing.Load())
+			if _, err := to.Write(packs[commit[:1]]); err != nil {
+				return err
+			}
+			return errorIf(commit[0] == 'b' && a.disk.failing.Load())
 		}
 		onTestNode := p
 		onTestNode.TestClock = true
@@ -208,6 +213,55 @@ func TestSweeperPrunesOnlyCommitsThatNothingNeeds(t *testing.T) {
 				Now: func() time.Time { return time.Now().Add(48 * time.Hour) }, Log: a.Log})
 			a.expect(61 * time.Second)
 			a.equal("proposes to prune "+letter, a.Replicas.Get(1).Applied() > before, letter == "b")
+		}
+	})
+}
+
+func uploadOf(letter, user string) *messages.StoreCode {
+	return &messages.StoreCode{Processor: messages.Uploads, Commit: commitOf(letter), Build: user, Packages: []byte("x"), Pack: []byte("pack")}
+}
+
+func TestAnUploadServesOnlyItsUserAndItsProcessor(t *testing.T) {
+	withServers(t, 1, func(a *virtualServer, _ []*virtualServer) {
+		store, ctx := &codestore.Store{Model: a.Model, Router: a.router}, a.t.Context()
+		a.do(messages.UploadsGroup, uploadOf("a", "ada"))
+		a.do(messages.UploadsGroup, uploadOf("b", "ada"))
+		id := a.deploy("p", &messages.Processor{Gitrepo: "file:///r", Module: "m", ResolvedCommit: commitOf("a"), Upload: commitOf("a")})
+		own := []*messages.Object{{Id: id, Spec: &messages.Object_Processor{Processor: &messages.Processor{Partition: 1}}}}
+		has := func(letter, user string, processors []*messages.Object) bool {
+			found, err := codestore.Uploads{Code: store}.Has(ctx, backend.Upload{Commit: commitOf(letter), User: user, Processors: processors})
+			a.must(err)
+			return found
+		}
+		a.equal("may use", []bool{has("b", "ada", nil), has("a", "bob", own), has("a", "bob", nil), has("b", "bob", own)}, "[true true false false]")
+		for letter, want := range map[string]string{"a": "pack", "b": ""} {
+			got, err := store.StoredCode(ctx, &messages.CodeRequest{Query: &messages.CodeQuery{Processor: id, Commit: commitOf(letter), Pack: true}})
+			a.must(err)
+			a.equal("a build of "+letter+" reads", string(got.Pack), want)
+		}
+
+		a.run(&controller.Packer{Model: a.Model, Router: a.router, CodeStore: store, Log: a.Log,
+			Pack: func(context.Context, string, string, bool, io.Writer) error { return errorIf(true) }})
+		a.expect(4*time.Second, "stored a deployed")
+		copied, err := store.Query(ctx, own[0].GetProcessor(), &messages.CodeQuery{Processor: id, Commit: commitOf("a"), Pack: true})
+		a.must(err)
+		a.equal("the processor's own copy", string(copied.Pack), "pack")
+	})
+}
+
+func TestSweeperPrunesOnlyUploadsThatNothingNeeds(t *testing.T) {
+	withServers(t, 1, func(a *virtualServer, _ []*virtualServer) {
+		a.deploy("p", &messages.Processor{Gitrepo: "file:///r", Module: "m", ResolvedCommit: commitOf("a"), Upload: commitOf("a")})
+		a.editResponse = func(r *messages.QueryResponse) {
+			r.Pins = []*messages.Pin{{Code: &messages.Code{Commit: commitOf("b")}}}
+		}
+		for _, letter := range []string{"a", "b", "c"} {
+			before := a.Replicas.Get(1).Applied() + 1
+			a.do(messages.UploadsGroup, uploadOf(letter, "ada"))
+			a.run(&controller.CodeSweeper{Model: a.Model, Replicas: a.Replicas, Router: a.router, CodeStore: &codestore.Store{Router: a.router},
+				Now: func() time.Time { return time.Now().Add(48 * time.Hour) }, Log: a.Log})
+			a.expect(61 * time.Second)
+			a.equal("proposes to prune "+letter, a.Replicas.Get(1).Applied() > before, letter == "c")
 		}
 	})
 }

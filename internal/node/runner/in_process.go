@@ -25,7 +25,7 @@ func openInProcess(c config.Config, repositories *code.Source, logger *slog.Logg
 	workers.logger, workers.AnnounceShutdown, workers.ownProgram, workers.inProcess = logger, own.AnnounceShutdown, true, own
 	opened := Runtime{Source: installedSource{c.Installed}, Workers: workers, SecretFor: gitrepo.SecretFor, Close: func() error { return nil }}
 	if repositories != nil {
-		opened.Source, opened.Pack = embeddedSource{opened.Source, repositories, repositories}, repositories.Pack
+		opened.Source, opened.Pack, opened.Cache = embeddedSource{opened.Source, repositories, repositories}, repositories.Pack, repositories
 	}
 	return opened
 }

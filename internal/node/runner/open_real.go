@@ -66,7 +66,7 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	workers := newWorkers(starter(c, launcher))
 	workers.logger, workers.AnnounceShutdown, workers.templates = logger, launcher.AnnounceShutdown, launcher
 	workers.named = namedVariables(c)
-	opened := Runtime{Source: from, Workers: workers, Close: launcher.Close, SecretFor: gitrepo.SecretFor, Pack: repositories.Pack}
+	opened := Runtime{Source: from, Workers: workers, Close: launcher.Close, SecretFor: gitrepo.SecretFor, Pack: repositories.Pack, Cache: repositories}
 	if c.TestRelay != "" {
 		opened.Source = relayedSource{from, from, c.Watchdog[0]}
 	}

@@ -4,10 +4,12 @@ package runner
 
 import (
 	"context"
+	"io"
 	"strings"
 
 	"github.com/elasticcode/flow/actors/agent/environments"
 	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/node/codestore"
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,7 +22,9 @@ type Runtime struct {
 	// SecretFor returns the name of the secret with which a list reads a repository, or "".
 	SecretFor func(list []*messages.Repository, repository string) string
 	// Pack is code.Source.Pack, or nil if the node reads no repositories.
-	Pack func(ctx context.Context, repository, commit string, fetch bool) ([]byte, error)
+	Pack func(ctx context.Context, repository, commit string, fetch bool, to io.Writer) error
+	// Cache is nil if the node reads no repositories.
+	Cache codestore.Cache
 }
 
 // Source reads repositories, for the API and for the workers.

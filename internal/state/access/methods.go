@@ -293,6 +293,8 @@ var methods = map[string]Rule{
 	}),
 	objects + "ListRepositories": {who: filtered},
 
+	objects + "PrepareUpload": {who: authenticated, needs: upload},
+
 	accounts + "CreateScopedToken": {who: authenticated}, // checked as each request that the token allows
 
 	accounts + "GetOIDC":   {who: public},
@@ -335,6 +337,8 @@ var paths = map[string]Rule{
 
 	// This rule is for uploads. A download needs the permission to read the call in its URL.
 	messages.BlobPath: {who: authenticated, needs: func(proto.Message) []Need { return []Need{somewhere(RunTask)} }},
+
+	messages.UploadPath: {who: authenticated, needs: upload},
 }
 
 // Paths returns the HTTP paths that are not API methods.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -105,6 +107,22 @@ func inspect(m *messages.InspectRequest) []Need {
 		needs = append(needs, onSteps(o.Code, readSocket, RunTask)...)
 	}
 	return needs
+}
+
+// upload returns the needs of a commit to the stored repository with the processor's name. m is nil until the
+// request's query has been read.
+func upload(m proto.Message) []Need {
+	const kind = messages.Kind_KIND_PROCESSOR
+	request, ok := m.(*messages.PrepareUploadRequest)
+	if !ok {
+		return nil
+	}
+	return []Need{{Kind: kind, Name: request.Processor, OnlyThen: true, Then: func(stored *messages.Object) []Need {
+		if stored != nil {
+			return []Need{on(kind, request.Processor, EditProcessorCode)}
+		}
+		return []Need{{Any: kinds[kind].add, Kind: kind, Name: request.Processor}}
+	}}}
 }
 
 func create(m *messages.CreateRequest) []Need {
@@ -257,7 +275,7 @@ const (
 
 // codeFields are the processor fields that determine which code runs.
 var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "build", "python", "overrides",
-	"app", "app_options", "manage_sockets", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container", "external", "edition"}
+	"app", "app_options", "manage_sockets", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container", "external", "edition", "upload"}
 
 // apart is the processor field that isolates its functions from the node.
 const apart = "apart"

@@ -61,6 +61,7 @@ export interface Methods {
   "Objects/ReadRepository": { request: ReadRepositoryRequest; response: ReadRepositoryResponse };
   "Objects/ListRepositories": { request: ListRepositoriesRequest; response: ListRepositoriesResponse };
   "Objects/DeleteRepository": { request: DeleteRepositoryRequest; response: DeleteRepositoryResponse };
+  "Objects/PrepareUpload": { request: PrepareUploadRequest; response: PrepareUploadResponse };
   "Objects/PreviewSchedule": { request: PreviewScheduleRequest; response: ScheduleInfo };
   "Operations/GetBlobUsage": { request: GetBlobUsageRequest; response: BlobUsage };
   "Operations/Backup": { request: BackupRequest; response: BackupPiece };
@@ -392,7 +393,7 @@ export interface Location {
   column?: number;
 }
 
-export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED";
+export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED" | "UNREADABLE_PATH";
 
 export interface WaitRequest {
   items?: WaitItem[];
@@ -1057,6 +1058,7 @@ export interface Processor {
   commitLevel?: number;
   edition?: number;
   commitEdition?: number;
+  upload?: string;
   app?: string;
   appOptions?: string[];
   appPrefix?: string;
@@ -1099,6 +1101,7 @@ export interface Code {
   build?: string;
   commitLevel?: number;
   edition?: number;
+  upload?: string;
   app?: string;
   appOptions?: string[];
 }
@@ -2233,6 +2236,22 @@ export interface DeleteRepositoryRequest {
 }
 
 export interface DeleteRepositoryResponse {
+}
+
+export interface PrepareUploadRequest {
+  processor?: string;
+  gitrepo?: string;
+  branch?: string;
+  gittag?: string;
+  pinned?: boolean;
+  commit?: string;
+  bases?: string[];
+}
+
+export interface PrepareUploadResponse {
+  readable?: boolean;
+  stored?: boolean;
+  base?: string;
 }
 
 export interface PreviewScheduleRequest {
@@ -3371,6 +3390,7 @@ export interface ComposeRequest {
   quick?: boolean;
   read?: string;
   acceptChanges?: boolean;
+  uploads?: Record<string, string>;
 }
 
 export interface ComposePlan {

@@ -27,6 +27,7 @@ var systemFields = map[string]string{
 	"processor.serving":             "what runs until new code has started",
 	"processor.commit_level":        "set by the network",
 	"processor.commit_edition":      "set by the network",
+	"processor.upload":              "set by an upload",
 	"processor.node_concurrency":    "set by the code",
 	"processor.node_cpus":           "measured",
 	"processor.call_target":         "measured",

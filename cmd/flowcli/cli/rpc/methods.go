@@ -46,6 +46,7 @@ var (
 	ListShards       = unary(messagesconnect.ObjectsClient.ListShards)
 	ListVersions     = unary(messagesconnect.ObjectsClient.ListVersions)
 	PauseSchedule    = unary(messagesconnect.ObjectsClient.PauseSchedule)
+	PrepareUpload    = unary(messagesconnect.ObjectsClient.PrepareUpload)
 	PreviewSchedule  = unary(messagesconnect.ObjectsClient.PreviewSchedule)
 	ReadRepository   = unary(messagesconnect.ObjectsClient.ReadRepository)
 	SetSchedule      = unary(messagesconnect.ObjectsClient.SetSchedule)

@@ -191,8 +191,13 @@ func makePlan(c *cli.CLI, cmd *cobra.Command, args []string, f *composeFlags) (*
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	request := &messages.ComposeRequest{Text: text, Prune: f.prune, Force: f.force, Update: f.update, AcceptChanges: f.accepts, Owner: c.User, Quick: true}
+	request := &messages.ComposeRequest{Text: text, Prune: f.prune, Force: f.force, Update: f.update, AcceptChanges: f.accepts, Owner: c.User, Quick: true,
+		Uploads: map[string]string{}}
 	plan, err := net.Plan(cmd.Context(), request)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	explain, err := uploadCode(cmd.Context(), c, net, request, plan)
 	if err == nil {
 		err = readCode(cmd.Context(), c, net, request, plan)
 	}
@@ -200,7 +205,7 @@ func makePlan(c *cli.CLI, cmd *cobra.Command, args []string, f *composeFlags) (*
 	if err == nil {
 		plan, err = net.Plan(cmd.Context(), request)
 	}
-	return net, request, plan, err
+	return net, request, plan, explain(err)
 }
 
 // readDocument reads a compose file and resolves its relative repository paths.
@@ -244,7 +249,7 @@ func readCode(ctx context.Context, c *cli.CLI, net *client.Client, request *mess
 	g.SetLimit(maxConcurrentReads)
 	for _, name := range names {
 		g.Go(func() error {
-			one := &messages.ComposeRequest{Text: request.Text, Update: request.Update, Read: name}
+			one := &messages.ComposeRequest{Text: request.Text, Update: request.Update, Uploads: request.Uploads, Read: name}
 			read, err := net.Plan(ctx, one)
 			if err != nil {
 				return err

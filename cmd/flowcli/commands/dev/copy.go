@@ -45,6 +45,8 @@ func (d *development) checkCopy(found module.Module, p plan) error {
 	}
 	remedy := "install your packages, for example with npm install or uv sync"
 	switch {
+	case d.uploads:
+		remedy = "use a node that can read your files"
 	case d.copies:
 		remedy = "omit --copy"
 	case found.Table == nil:

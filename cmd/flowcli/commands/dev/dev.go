@@ -68,6 +68,9 @@ Virtual environments and caches are excluded. In a project with the table, other
 match .gitignore are linked, so workers share a SQLite file or a media folder with your web
 server. Without the table, those files are excluded too.
 
+If the node cannot read the directory, as in a container, each save is uploaded and runs as a
+copy. An upload has no file that git ignores.
+
 If the directory is a git repository, that repository is not modified. After you commit,
 "flowcli spawn" deploys the commit instead of the working files, and "flowcli dev --replace"
 switches back. Once you have used spawn, removing a function from the code does not delete
@@ -144,6 +147,8 @@ type development struct {
 	tree, running   string            // identify the committed and the other files that are running
 	replace         bool              // working files may replace the directory's committed code
 	copies          bool              // the code never runs in place
+	uploads         bool              // the network cannot read the private repository
+	omitted         []string          // the ignored paths that were last named as not uploaded
 	served          bool              // at least one save has been deployed
 
 	watcher  *watcher
@@ -218,8 +223,7 @@ func (d *development) openStore(ctx context.Context) error {
 	return err
 }
 
-// requireLocal rejects a remote network, whose nodes cannot read this directory and which others may be
-// using.
+// requireLocal rejects a remote network, which others may be using.
 func requireLocal(c *cli.CLI) error {
 	addresses, err := c.Addresses()
 	if err != nil {
@@ -339,6 +343,9 @@ func (d *development) deploy(ctx context.Context, arguments []string, succeeded 
 	}
 	arguments = append(arguments, fmt.Sprint("--prune=", d.setting(ctx, hasReplaced) == "" || d.prefix != ""))
 	deployment := Deployment{Arguments: arguments, Terse: d.served, Replace: replace, Processor: &d.processor, AfterChange: succeeded}
+	if !d.uploads {
+		deployment.BeforeUpload = func() error { return errNeedsUpload }
+	}
 	if d.debugger != nil {
 		return d.spawnDebugged(ctx, deployment)
 	}

@@ -25,13 +25,13 @@ var notLinked = []string{
 	"*-journal", "*-wal", "*-shm",
 }
 
-// ignoredPaths returns the git-ignored files and folders that workers should share with the directory.
-func (d *development) ignoredPaths(ctx context.Context) (paths []string, err error) {
+// ignoredPaths returns the git-ignored files and folders, except those whose names match a pattern.
+func (d *development) ignoredPaths(ctx context.Context, excluded []string) (paths []string, err error) {
 	found, err := d.git(ctx, "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
 	if err != nil {
 		return nil, err
 	}
-	excluded, outputs := slices.Concat(toolDirectories, editorFiles, notLinked), d.outputFiles()
+	outputs := d.outputFiles()
 	folder := "\x00" // the last one that git listed; it may also list the contents
 	for entry := range strings.SplitSeq(found, "\x00") {
 		if entry == "" || strings.HasPrefix(entry, folder) {

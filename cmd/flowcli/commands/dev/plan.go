@@ -54,6 +54,11 @@ func (d *development) plan(ctx context.Context, table *messages.Project) (p plan
 	if err != nil {
 		return p, err
 	}
+	if d.uploads {
+		if err := d.checkEntryPoint(target, files); err != nil {
+			return p, err
+		}
+	}
 	found := d.findCode(target, files, &p)
 	if found.Table != nil && found.Language != messages.Shell {
 		d.planInPlace(ctx, target, found, &p)

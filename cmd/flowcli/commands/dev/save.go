@@ -29,6 +29,10 @@ func (d *development) spawn(ctx context.Context) error {
 		return err
 	}
 	p, err := d.save(ctx)
+	if errors.Is(err, errNeedsUpload) {
+		d.startUploads()
+		p, err = d.save(ctx)
+	}
 	if ctx.Err() != nil || !d.needsCopy(p, err) {
 		return err
 	}

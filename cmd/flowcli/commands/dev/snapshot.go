@@ -79,7 +79,7 @@ func (d *development) writeExcludes(patterns []string) error {
 }
 
 // snapshot puts the working files in the index, and returns the hash of its tree. With a table, ignored
-// files are linked.
+// files are linked, unless the tree is for an upload.
 func (d *development) snapshot(ctx context.Context, table *messages.Project) (tree string, err error) {
 	outer, excluded := outerPatterns(ctx, d.dir), slices.Concat(toolDirectories, editorFiles, walk(d.dir, func(string, fs.DirEntry) {}))
 	if err := errors.Join(d.writeExcludes(slices.Concat(outer, excluded, d.outputPatterns())), d.unlink(ctx)); err != nil {
@@ -95,13 +95,19 @@ func (d *development) snapshot(ctx context.Context, table *messages.Project) (tr
 	if _, err := d.git(ctx, "update-index", "--add", "--cacheinfo", "100644,"+empty+","+devMarker); err != nil {
 		return "", err
 	}
-	if d.outer = nil; len(outer) > 0 {
+	if d.outer = nil; d.uploads {
+		if err := d.noteOmitted(ctx); err != nil {
+			return "", err
+		}
+		return d.git(ctx, "write-tree")
+	}
+	if len(outer) > 0 {
 		if err := errors.Join(d.writeExcludes(excluded), d.linkOuter(ctx)); err != nil {
 			return "", err
 		}
 	}
 	if table != nil {
-		ignored, err := d.ignoredPaths(ctx)
+		ignored, err := d.ignoredPaths(ctx, slices.Concat(toolDirectories, editorFiles, notLinked))
 		if err := errors.Join(err, d.link(ctx, ignored)); err != nil {
 			return "", err
 		}

@@ -22,6 +22,7 @@ type Deployment struct {
 	Replace   bool    // the working files may replace the directory's committed code
 	Processor *string // receives the processor's name, even if the deployment then fails
 
+	BeforeUpload func() error // if set, it runs if the network cannot read the commit
 	BeforeChange func() error // if set, it runs just before the processor is created or updated
 	AfterChange  func()       // if set, it runs just before success is reported
 }

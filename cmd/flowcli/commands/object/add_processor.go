@@ -29,7 +29,7 @@ flowcli add processor -n proc2 -g file:///srv/processors -m my.module -br develo
 		if err != nil {
 			return err
 		}
-		made, err := createObject(cmd.Context(), c, object)
+		made, err := createProcessor(cmd.Context(), c, object)
 		if err != nil {
 			return err
 		}

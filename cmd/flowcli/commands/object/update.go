@@ -92,9 +92,13 @@ func newUpdateObject(c *cli.CLI, t kinds.Kind) *cobra.Command {
 			return err
 		}
 		request.Force, request.AcceptChanges = force, accepts
+		uploaded, err := uploadForUpdate(cmd.Context(), c, net, request)
+		if err != nil {
+			return err
+		}
 		updated, err := updateWithEnv(cmd, c, net, request)
 		if err != nil {
-			return withTypeMeant(err, request)
+			return withTypeMeant(uploaded.Explain(err), request)
 		}
 		tellIneffective(c, updated.Object, request.Fields)
 		if slices.Contains(request.Fields, "socket.expire") && updated.Object.GetSocket().GetExpire() > 0 {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -59,12 +58,10 @@ func typedDirectory(flags *pflag.FlagSet) string {
 
 // localRepository returns the directory of a repository on this machine, or "".
 func localRepository(address string) string {
-	escaped, local := strings.CutPrefix(address, "file://")
-	dir, err := url.PathUnescape(escaped)
-	if !local || err != nil {
+	if !strings.HasPrefix(address, "file://") {
 		return ""
 	}
-	return dir
+	return worktree.PathOf(address)
 }
 
 // selectCode reads the table of the commit to deploy. If no flag selects code, it sets the code that the
@@ -136,11 +133,15 @@ func (s *spawning) sameTarget(has *messages.Processor) bool {
 
 // inspect reads the code to deploy, checks that its table takes effect, and reports a change of edition.
 func (s *spawning) inspect(ctx context.Context) (*messages.InspectResponse, error) {
+	uploaded, err := s.upload(ctx)
+	if err != nil {
+		return nil, err
+	}
 	p := s.withDeployedCode(ctx)
 	found, err := s.net.Inspect(ctx, p)
 	s.noteConcurrency(ctx, cmp.Or(found.GetProject(), s.table))
 	if err != nil {
-		return nil, err
+		return nil, uploaded.Explain(err)
 	}
 	if s.table != nil && (s.table.File != found.GetProject().GetFile() || s.table.Module != found.GetProject().GetModule()) {
 		if err := s.checkIgnoredTable(); err != nil {

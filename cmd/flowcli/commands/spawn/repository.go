@@ -3,7 +3,6 @@ package spawn
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,8 +15,7 @@ import (
 
 // noteUncommitted warns about uncommitted files in a local repository, which are not deployed.
 func noteUncommitted(ctx context.Context, c *cli.CLI, repository string) {
-	path, local := strings.CutPrefix(repository, "file://")
-	if path, err := url.PathUnescape(path); err == nil && local && !worktree.IsStore(repository) {
+	if path := localRepository(repository); path != "" && !worktree.IsStore(repository) {
 		changed, err := worktree.Git(ctx, path, "-c", "core.quotePath=false", "status", "--porcelain", "--no-renames")
 		if err != nil || changed == "" {
 			return

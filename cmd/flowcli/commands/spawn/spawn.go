@@ -23,6 +23,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/upload"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code/project"
@@ -40,6 +41,7 @@ type DevOptions struct {
 
 	Name *string // receives the processor's name; nil unless it is dev that spawns
 
+	BeforeUpload func() error // as in dev.Deployment
 	BeforeChange func() error // as in dev.Deployment
 	AfterChange  func()       // as in dev.Deployment
 }
@@ -59,6 +61,9 @@ pyproject.toml selects the code, with one of the keys module, app, django and ce
 A Node.js project puts module or app under "elasticcode" in package.json. The flags with the
 same names override the table's choice. In a Go module, spawn finds the main package that
 calls flow.Main. Otherwise, pass -g.
+
+If the network cannot read a local repository, spawn uploads the files of the commit, up to
+256 MiB. A later deployment sends only the files that have changed.
 
 spawn creates a queue, a processor, and a socket named MODULE.FUNCTION for each public
 function, or MODULE.CLASS.METHOD for each method of an actor. It waits until they are ready,
@@ -474,7 +479,9 @@ func (s *spawning) renew(ctx context.Context, there *messages.Object) error {
 		if err != nil {
 			return err
 		}
-		s.c.Notef("processor %s: updated", name)
+		if !slices.Equal(paths, []string{upload.Field}) { // a new commit changes no setting
+			s.c.Notef("processor %s: updated", name)
+		}
 		if slices.Contains(paths, objects.ConcurrencyPath) {
 			objects.NoteCPUShortage(ctx, s.c, updated.Object)
 		}

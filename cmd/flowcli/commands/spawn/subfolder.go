@@ -25,10 +25,14 @@ func (s *spawning) settleSubfolder(ctx context.Context, has *messages.Processor)
 		return nil
 	}
 	found, err := s.net.Inspect(ctx, committed)
-	if err != nil && !s.WorkingFiles { // dev reports the conflict, and not an error in other code
+	file := found.GetProject().GetFile()
+	switch {
+	case s.WorkingFiles: // dev reports the conflict, and not an error in other code
+	case messages.CodeOf(err) == messages.ErrorCode_UNREADABLE_PATH: // the commit has not been uploaded yet
+		file = s.table.GetFile()
+	case err != nil:
 		return err
 	}
-	file := found.GetProject().GetFile()
 	if usesPaths {
 		file, _, _ = strings.Cut(committed.Module, ",")
 	}

@@ -21,7 +21,7 @@ func IsHeld(p *messages.Processor) bool {
 func CodeOf(p *messages.Processor) *messages.Code {
 	return &messages.Code{Gitrepo: p.Gitrepo, Commit: p.ResolvedCommit, CommitLevel: p.CommitLevel, Edition: p.CommitEdition, Module: p.Module, Modulepath: p.Modulepath,
 		Requirements: p.Requirements, Python: p.Python, Restarted: p.Restarted, Overrides: p.Overrides, Build: p.Build,
-		App: p.App, AppOptions: p.AppOptions}
+		App: p.App, AppOptions: p.AppOptions, Upload: p.Upload}
 }
 
 // ServingCode is what a processor runs.

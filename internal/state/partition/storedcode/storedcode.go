@@ -28,6 +28,8 @@ const (
 	MaxBuilds = 32
 	// MaxCommits is the number of commits that are stored for one processor.
 	MaxCommits = 2000
+	// MaxUploads is the number of commits that are stored for messages.Uploads.
+	MaxUploads = 20_000
 
 	maxBuildKey = 256
 	hashLength  = 40
@@ -84,22 +86,25 @@ func store(ctx *apply.Context, c *messages.StoreCode) (*messages.Reply, *message
 	record := key(records, c.Processor, c.Commit+c.Build)
 	_, recorded := ctx.Tx.Get(record)
 	addsRecord := len(c.Packages) > 0 && !recorded
+	isUpload := c.Processor == messages.Uploads && ctx.Partition.Level >= messages.Level080 // its records name users
 	switch {
-	case ctx.Partition.Level < messages.LevelStoredCode || ctx.Processor(c.Processor).Config == nil:
+	case ctx.Partition.Level < messages.LevelStoredCode || !isUpload && ctx.Processor(c.Processor).Config == nil:
 		return nil, messages.Errorf(messages.Unavailable, op, c.Commit, "the processor is still being set up")
 	case len(c.Commit) != hashLength || len(c.Build) > maxBuildKey || len(c.Pack) > messages.MaxInline || len(blobs) > 1:
 		return nil, messages.Errorf(messages.Invalid, op, "", "internal error: the commit, its pack or its build is invalid")
 	case len(c.Packages) > messages.MaxPackageRecord:
 		return nil, messages.Errorf(messages.Invalid, op, c.Commit, "the list of packages is too large: %d bytes (limit %d)", len(c.Packages), messages.MaxPackageRecord)
-	case !known && len(commits(ctx.Tx, c.Processor)) >= MaxCommits:
+	case !known && isUpload && len(commits(ctx.Tx, c.Processor)) >= MaxUploads:
+		return nil, messages.Errorf(messages.Exhausted, op, c.Commit, "the network has too many recent uploads (limit %d)", MaxUploads)
+	case !known && !isUpload && len(commits(ctx.Tx, c.Processor)) >= MaxCommits:
 		return nil, messages.Errorf(messages.Exhausted, op, c.Commit, "the processor has too many stored commits (limit %d)", MaxCommits)
-	case addsRecord && len(suffixes(ctx.Tx, key(records, c.Processor, c.Commit))) >= MaxBuilds:
+	case addsRecord && !isUpload && len(suffixes(ctx.Tx, key(records, c.Processor, c.Commit))) >= MaxBuilds:
 		return nil, messages.Errorf(messages.Exhausted, op, c.Commit, "the commit has too many different builds (limit %d)", MaxBuilds)
 	}
 	if refusal := values.CheckPresent(ctx, op, c.GetCommit, blobs); refusal != nil {
 		return nil, refusal
 	}
-	if !known {
+	if !known || isUpload { // a deployment is about to use the upload
 		h.created = ctx.Now
 	}
 	if addsRecord {

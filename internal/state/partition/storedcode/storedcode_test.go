@@ -100,3 +100,29 @@ func TestPackHoldsItsBlobUntilTheProcessorIsDeleted(t *testing.T) {
 		t.Errorf("%d references and %d keys are left", names, keys)
 	}
 }
+
+func TestAnUploadNeedsNoProcessorAndStaysForADay(t *testing.T) {
+	upload := func(user string) *messages.StoreCode {
+		return &messages.StoreCode{Processor: messages.Uploads, Commit: commit(1), Build: user, Packages: []byte("x"), Pack: []byte("pack")}
+	}
+	newWorld(t, messages.Level080-1).Refuse(messages.Unavailable, "set up", upload("ada"))
+	w := newWorld(t, messages.FeatureLevel)
+	for i := range storedcode.MaxBuilds + 1 {
+		w.Do(upload(fmt.Sprint("user", i)))
+	}
+	staysFor := func(microseconds int64) bool {
+		w.Later(microseconds)
+		w.Do(&messages.PruneCode{Processor: messages.Uploads, Commits: []string{commit(1)}})
+		return w.Kept("Q/") > 0
+	}
+	most := storedcode.Grace.Microseconds() * 3 / 4
+	if !staysFor(most) {
+		t.Error("a new upload was deleted")
+	}
+	if w.Do(upload("user0")); !staysFor(most) {
+		t.Error("a renewed upload was deleted")
+	}
+	if staysFor(most) {
+		t.Error("an old upload was kept")
+	}
+}
