@@ -25,6 +25,7 @@ type network struct {
 	calls   map[string]*messages.RunRequest
 	sent    map[string]int // requests that named a key
 	objects map[string]*messages.Object
+	inOrder []string // the keys that Send has stored
 	changed chan struct{}
 	foreign bool // its nodes do not speak HTTP/1.1
 
@@ -176,6 +177,17 @@ func (s *node) Submit(ctx context.Context, r *connect.Request[messages.RunReques
 	return connect.NewResponse(&messages.SubmitResponse{Id: r.Msg.Id, State: "running"}), nil
 }
 
+func (s *node) Send(_ context.Context, r *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
+	s.network.mu.Lock()
+	defer s.network.mu.Unlock()
+	response := new(messages.SendResponse)
+	for _, item := range r.Msg.Items {
+		s.network.inOrder = append(s.network.inOrder, item.Run.Id)
+		response.Results = append(response.Results, &messages.SendResult{Id: item.Run.Id, State: "queued"})
+	}
+	return connect.NewResponse(response), nil
+}
+
 func (s *node) Result(ctx context.Context, r *connect.Request[messages.ResultRequest]) (*connect.Response[messages.CallInfo], error) {
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()
@@ -238,6 +250,13 @@ func (o objects) Create(_ context.Context, r *connect.Request[messages.CreateReq
 		}
 	}
 	return connect.NewResponse(&messages.ObjectResponse{Object: object, Position: &messages.Position{Index: 7}}), nil
+}
+
+// Get returns an object that a test has put. Any other is a socket without settings.
+func (o objects) Get(_ context.Context, r *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	o.network.mu.Lock()
+	defer o.network.mu.Unlock()
+	return connect.NewResponse(&messages.ObjectResponse{Object: o.network.objects[r.Msg.Name]}), nil
 }
 
 func (o objects) Watch(ctx context.Context, r *connect.Request[messages.GetRequest], stream *connect.ServerStream[messages.ObjectResponse]) error {

@@ -131,6 +131,10 @@ func (l ledgerObjects) GetNetwork(context.Context, *connect.Request[messages.Get
 	return connect.NewResponse(l.ledger.network), nil
 }
 
+func (ledgerObjects) Get(context.Context, *connect.Request[messages.GetRequest]) (*connect.Response[messages.ObjectResponse], error) {
+	return connect.NewResponse(new(messages.ObjectResponse)), nil
+}
+
 func (l ledgerObjects) Create(_ context.Context, r *connect.Request[messages.CreateRequest]) (*connect.Response[messages.ObjectResponse], error) {
 	return record(l.ledger, r.Msg.Object.Id, &messages.ObjectResponse{Object: r.Msg.Object})
 }
@@ -155,11 +159,11 @@ var losses = map[string]func(w http.ResponseWriter, response *httptest.ResponseR
 	},
 }
 
-// losing forwards all requests, and loses the first count responses, except those to GetCall.
+// losing forwards all requests, and loses the first count responses, except those to GetCall and Get.
 func losing(count int32, lose func(http.ResponseWriter, *httptest.ResponseRecorder)) interceptor {
 	var lost atomic.Int32
 	return func(w http.ResponseWriter, r *http.Request, forward http.Handler) {
-		if strings.HasSuffix(r.URL.Path, "/GetCall") || lost.Add(1) > count {
+		if strings.HasSuffix(r.URL.Path, "/GetCall") || strings.HasSuffix(r.URL.Path, "/Get") || lost.Add(1) > count {
 			forward.ServeHTTP(w, r)
 			return
 		}

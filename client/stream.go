@@ -39,9 +39,9 @@ type Answer struct {
 // and Receive may be used by two goroutines at once; whoever sends more than
 // MaxUnanswered requests must receive meanwhile.
 //
-// Calls from SendOnly to one socket, or to the methods of one actor, are stored in order. Calls from
-// Send are concurrent, like calls to Client.Call from many goroutines. Behind a proxy that does not
-// forward streams, each of those is a separate request, and at most 100 are in flight.
+// Calls to one actor, and to a socket that is ordered or has keys, are stored in order. SendInOrder and
+// SendOnly keep the order for every socket. Behind a proxy that does not forward streams, waiting for a
+// call is a separate request, and at most 100 are in flight.
 type Stream struct {
 	client *Client
 	ctx    context.Context
@@ -52,25 +52,28 @@ type Stream struct {
 	answers chan Answer   // as long as places: an answer always has room
 	wake    chan struct{} // there is something to send, or nothing more will come
 
-	wakeOrdered chan struct{} // SendOnly has added a call
+	wakeOrdered chan struct{} // ordered has a new call
 
-	mu      sync.Mutex
-	ordered []*request // the unanswered calls from SendOnly, oldest first
-	pending map[uint64]*request
-	unsent  []uint64 // tags, in the order to be sent
-	tag     uint64
-	closed  bool
-	err     error // why the stream ended before its time
+	mu         sync.Mutex
+	ordered    []*request      // the calls that have yet to be stored in order, oldest first
+	needsOrder map[string]bool // by socket, once it has been looked up
+	pending    map[uint64]*request
+	unsent     []uint64 // tags, in the order to be sent
+	tag        uint64
+	closed     bool
+	err        error // why the stream ended before its time
 }
 
 // request is one that has no answer yet.
 type request struct {
-	message  *messages.StreamRequest
-	size     int       // bytes
-	queued   time.Time // when SendOnly added it
-	refusals int       // put off by the node in use
-	since    time.Time // when it was first put off
-	after    time.Time // not to be sent again before
+	message   *messages.StreamRequest
+	size      int       // bytes
+	queued    time.Time // when it was added to ordered
+	inOrdered bool      // it must not be sent on the stream yet
+	isNew     bool      // sendOrdered has created its call, which the stream will report as a duplicate
+	refusals  int       // put off by the node in use
+	since     time.Time // when it was first put off
+	after     time.Time // not to be sent again before
 }
 
 // Stream opens a stream that lasts until it is closed or ctx ends. Close it.
@@ -79,7 +82,7 @@ func (c *Client) Stream(ctx context.Context) *Stream {
 	s := &Stream{
 		client: c, ctx: ctx, cancel: cancel, done: make(chan struct{}),
 		places: make(chan struct{}, MaxUnanswered), answers: make(chan Answer, MaxUnanswered), wake: make(chan struct{}, 1),
-		wakeOrdered: make(chan struct{}, 1), pending: map[uint64]*request{},
+		wakeOrdered: make(chan struct{}, 1), pending: map[uint64]*request{}, needsOrder: map[string]bool{},
 	}
 	go s.run()
 	return s
@@ -88,13 +91,22 @@ func (c *Client) Stream(ctx context.Context) *Stream {
 // Send sends a call, and gives the tag of its answer. It waits while
 // MaxUnanswered are without one. An error is the stream's end, unless it reports that
 // the node is too old for the call's options.
-func (s *Stream) Send(m *messages.RunRequest) (tag uint64, err error) { return s.send(m, false) }
+func (s *Stream) Send(m *messages.RunRequest) (tag uint64, err error) {
+	return s.send(m, s.isOrderedSocket(m.GetSocket()), false)
+}
 
-// SendOnly is Send for a call whose answer is due when it is durable, not when
+// SendInOrder is like Send, but stores the calls to any one socket in order. It needs two requests for a call.
+func (s *Stream) SendInOrder(m *messages.RunRequest) (tag uint64, err error) {
+	return s.send(m, true, false)
+}
+
+// SendOnly is SendInOrder for a call whose answer is due when it is durable, not when
 // it has ended.
-func (s *Stream) SendOnly(m *messages.RunRequest) (tag uint64, err error) { return s.send(m, true) }
+func (s *Stream) SendOnly(m *messages.RunRequest) (tag uint64, err error) {
+	return s.send(m, true, true)
+}
 
-func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
+func (s *Stream) send(m *messages.RunRequest, inOrder, noWait bool) (uint64, error) {
 	m, err := withKey(m)
 	if err != nil {
 		return 0, err
@@ -121,10 +133,10 @@ func (s *Stream) send(m *messages.RunRequest, noWait bool) (uint64, error) {
 		s.mu.Unlock()
 		return tag, nil
 	}
-	r := &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size}
+	r := &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size, inOrdered: inOrder}
 	s.pending[tag] = r
 	sender := s.wake
-	if noWait {
+	if inOrder {
 		r.queued, s.ordered, sender = time.Now(), append(s.ordered, r), s.wakeOrdered
 	} else {
 		s.unsent = append(s.unsent, tag)
@@ -222,7 +234,7 @@ func (s *Stream) run() {
 	}
 }
 
-// awaitSend waits until a call from Send is unanswered, because a proxy may close an idle stream.
+// awaitSend waits until a call needs the stream, because a proxy may close an idle stream.
 // It returns false if the stream has ended.
 func (s *Stream) awaitSend() bool {
 	for !s.finished() {
@@ -289,7 +301,7 @@ func (s *Stream) restart() {
 	defer s.mu.Unlock()
 	s.unsent = s.unsent[:0]
 	for tag, r := range s.pending {
-		if !r.message.NoWait {
+		if !r.inOrdered {
 			r.refusals, r.after = 0, time.Time{}
 			s.unsent = append(s.unsent, tag)
 		}
@@ -398,6 +410,9 @@ func (s *Stream) answered(m *messages.StreamResponse) error {
 
 // deliver passes a request's final answer to Receive. s.mu is held.
 func (s *Stream) deliver(a Answer) {
+	if r := s.pending[a.Tag]; r != nil && r.isNew && a.Call != nil {
+		a.Call.Duplicate = false
+	}
 	delete(s.pending, a.Tag)
 	s.answers <- a
 	if s.closed && len(s.pending) == 0 {

@@ -14,8 +14,28 @@ import (
 // maxOrderedBytes limits the size of one Tasks/Send request. A larger call is sent alone.
 const maxOrderedBytes = 512 << 10
 
-// sendOrdered stores the calls from SendOnly until the stream ends. It sends one request at a time,
-// and each request starts with the oldest unanswered call. Retries therefore keep the order.
+// isOrderedSocket reports whether the order of a socket's calls can change their results. It assumes so if
+// the socket cannot be read, for example without the permission.
+func (s *Stream) isOrderedSocket(name string) bool {
+	s.mu.Lock()
+	needsOrder, known := s.needsOrder[name]
+	s.mu.Unlock()
+	if known || name == "" {
+		return needsOrder
+	}
+	response, err := s.client.Get(s.ctx, messages.Kind_KIND_SOCKET, name)
+	socket := response.GetObject().GetSocket()
+	needsOrder = err != nil || socket.GetKind().Method() || socket.GetOrdered() || socket.GetPer() != ""
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, known := s.needsOrder[name]; !known {
+		s.needsOrder[name] = needsOrder
+	}
+	return s.needsOrder[name]
+}
+
+// sendOrdered stores the calls in ordered until the stream ends. It sends one request at a time,
+// and each request starts with the oldest of them. Retries therefore keep the order.
 func (s *Stream) sendOrdered() {
 	for {
 		batch := s.orderedBatch()
@@ -99,13 +119,20 @@ func sendBatch(ctx context.Context, s *Stream, to *lane, batch []*request) error
 	return messages.Errorf(messages.Unavailable, "send on", "stream", "the node timed out before it stored the call")
 }
 
+// answerOrdered removes calls from ordered. The stream waits for a stored call by repeating it with its key.
 func (s *Stream) answerOrdered(answers []Answer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, a := range answers {
-		s.deliver(a)
+		r := s.pending[a.Tag]
+		if r.inOrdered = false; a.Err != nil || r.message.NoWait {
+			s.deliver(a)
+			continue
+		}
+		r.isNew, s.unsent = !a.Call.Duplicate, append(s.unsent, a.Tag)
+		s.nudge()
 	}
-	s.ordered = slices.DeleteFunc(s.ordered, func(r *request) bool { return s.pending[r.message.Tag] == nil })
+	s.ordered = slices.DeleteFunc(s.ordered, func(r *request) bool { return !r.inOrdered })
 }
 
 // endsStream reports whether an error concerns the whole stream, and not one call.

@@ -149,3 +149,52 @@ func TestAnOversizedCallFailsAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestSendStoresCallsInOrderWhereTheOrderMatters(t *testing.T) {
+	for name, row := range map[string]struct {
+		socket     *messages.Socket
+		streamless bool
+		isOrdered  bool
+	}{
+		"a method":            {socket: &messages.Socket{Kind: messages.FunctionKind_FUNCTION_METHOD}, isOrdered: true},
+		"an ordered socket":   {socket: &messages.Socket{Ordered: true}, isOrdered: true},
+		"a socket with keys":  {socket: &messages.Socket{Per: "customer"}, isOrdered: true},
+		"behind a proxy":      {socket: &messages.Socket{Ordered: true}, streamless: true, isOrdered: true},
+		"an unordered socket": {socket: &messages.Socket{}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNetwork()
+			n.put("echo", &messages.Object{Spec: &messages.Object_Socket{Socket: row.socket}})
+			a := start(t, n)
+			a.streamless = row.streamless
+			a.before = func(_ context.Context, m *messages.RunRequest) error {
+				n.mu.Lock()
+				defer n.mu.Unlock()
+				if slices.Contains(n.inOrder, m.Id) != row.isOrdered {
+					t.Errorf("when call %s ran, these were stored in order: %v", m.Id, n.inOrder)
+				}
+				return nil
+			}
+			stream := connectTo(t, client.Options{}, a).Stream(within(t, time.Minute))
+			defer stream.Close()
+			var want []string
+			for i := range 300 {
+				key := strconv.Itoa(i + 1)
+				if _, err := stream.Send(&messages.RunRequest{Socket: "echo", Id: key, Positional: []string{key}}); err != nil {
+					t.Fatal(err)
+				}
+				want = append(want, key)
+			}
+			for range want {
+				if a, err := stream.Receive(); err != nil || a.Call.GetResult() != want[a.Tag-1] {
+					t.Fatalf("got %+v, %v", a, err)
+				}
+			}
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			if row.isOrdered && !slices.Equal(n.inOrder, want) {
+				t.Errorf("the calls were stored as %v", n.inOrder)
+			}
+		})
+	}
+}

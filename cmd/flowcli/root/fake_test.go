@@ -63,6 +63,7 @@ type fake struct {
 	slots   []*messages.NodeSlots
 	flow    []*messages.FlowSocket // where calls wait
 	lost    error                  // in place of the slots
+	stored  []string               // the data of the calls that Send has stored
 	calls   []*messages.CallInfo   // oldest first
 	atGates int64                  // messages at gates
 	onWay   []*messages.CallInfo   // messages between partitions: each is a call after somebody has asked for its run
@@ -491,6 +492,18 @@ func (f *fake) Run(ctx context.Context, r *connect.Request[messages.RunRequest])
 		}
 	}
 	return connect.NewResponse(call), nil
+}
+
+// Send stores calls, which run when Stream waits for them.
+func (f *fake) Send(_ context.Context, r *connect.Request[messages.SendRequest]) (*connect.Response[messages.SendResponse], error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	response := new(messages.SendResponse)
+	for _, item := range r.Msg.Items {
+		f.stored = append(f.stored, item.Run.GetData())
+		response.Results = append(response.Results, &messages.SendResult{Id: item.Run.Id, State: "queued"})
+	}
+	return connect.NewResponse(response), nil
 }
 
 // Stream answers what came together in the opposite order.

@@ -21,6 +21,9 @@ func TestJSONLinesPreservesOrder(t *testing.T) {
 	s := newShell(t, socketIn())
 	r := s.pipe(lines.String(), "task", "run", "-s", doThis, "--json-lines", "--concurrency", "64")
 	wants(t, r, 0, strings.ReplaceAll(lines.String(), ": ", ":"))
+	if got := strings.Join(s.fake.stored, "\n") + "\n"; got != lines.String() {
+		t.Errorf("the calls were stored as %.200q", got)
+	}
 	if m := last[*messages.RunRequest](t, s.fake); !strings.HasPrefix(m.GetData(), `{"n": `) || !m.WaitFull || m.Owner != "" {
 		t.Errorf("sent %v", m)
 	}

@@ -150,3 +150,24 @@ func onStream(send func(*client.Stream, *messages.RunRequest) (uint64, error)) f
 		return answers
 	}
 }
+
+func TestSendInOrderReportsOnlyARepeatedKeyAsADuplicate(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(8)
+	c, err := client.New(client.Options{Addresses: []string{s.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	var all []*messages.RunRequest
+	for i := range 50 {
+		all = append(all, &messages.RunRequest{Socket: "sample.do_something", Id: fmt.Sprint("line ", i), Data: new(strconv.Itoa(i))})
+	}
+	for _, isRepeated := range []bool{false, true} {
+		for i, a := range onStream((*client.Stream).SendInOrder)(t, c, all) {
+			if a.Err != nil || !strings.Contains(a.Call.GetResult(), all[i].GetData()) || a.Call.Duplicate != isRepeated {
+				t.Errorf("call %d, repeated %v: got %v, %v", i, isRepeated, a.Call, a.Err)
+			}
+		}
+	}
+}

@@ -183,7 +183,7 @@ func (r *lineRun) submit(text string, number int) (tag uint64, err error) {
 	if r.flags.NoWait {
 		return r.stream.SendOnly(m)
 	}
-	return r.stream.Send(m)
+	return r.stream.SendInOrder(m)
 }
 
 // print waits for a line's outcome and prints it.
