@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/connectors/signature"
 )
 
 // request is the argument of a webhook's function. The Python and Node.js packages convert it.
@@ -27,10 +28,11 @@ type request struct {
 // The last one would turn the headers into the handle of a blob.
 var hiddenHeaders = []string{"Authorization", "Proxy-Authorization", "Cookie", rpc.UserHeader, "$flow.blob"}
 
-func encodeRequest(r *http.Request, body []byte) []byte {
+// encodeRequest returns the argument for a verified request. scheme is nil if the webhook has no signatures.
+func encodeRequest(r *http.Request, body []byte, scheme *signature.Scheme) []byte {
 	value := request{Method: r.Method, Path: r.URL.Path, Query: r.URL.RawQuery, Headers: map[string]string{"host": r.Host}}
 	for name, values := range r.Header {
-		if !slices.Contains(hiddenHeaders, name) {
+		if !slices.Contains(hiddenHeaders, name) && !strings.EqualFold(name, scheme.ReplayableHeader()) {
 			value.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 		}
 	}

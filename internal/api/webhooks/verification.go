@@ -46,7 +46,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, http.StatusOK, map[string]string{"challenge": challenge})
 		return
 	}
-	delivery.Value = encodeRequest(r, body)
+	delivery.Value = encodeRequest(r, body, signature.Named(h.Verify))
 	call, err := s.tasks.Deliver(r.Context(), delivery)
 	if err != nil {
 		s.reject(w, h, notStored(err))

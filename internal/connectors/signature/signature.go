@@ -77,6 +77,15 @@ var schemes = map[string]*Scheme{
 // Named returns the scheme for a value of Webhook.Verify, or nil.
 func Named(name string) *Scheme { return schemes[name] }
 
+// ReplayableHeader returns the header of a signature that covers no time, or "". Anyone who reads such a
+// signature can repeat its request with another delivery ID.
+func (s *Scheme) ReplayableHeader() string {
+	if s == nil || s.timestamp != nil {
+		return ""
+	}
+	return s.header
+}
+
 // labelled returns the items of a header that start with a label, without the label.
 func labelled(header, label string) (values []string) {
 	separator := ","
