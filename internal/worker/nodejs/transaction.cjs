@@ -7,7 +7,7 @@ const { registry } = require('elasticcode/lib/registry.cjs');
 const { checkOptions } = require('elasticcode/lib/request.cjs');
 const { runTagChanges } = require('elasticcode/lib/run_tags.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
-const { warnLater } = require('./inspection.cjs');
+const { reportLoss, warnLater } = require('./inspection.cjs');
 
 // These limits are those of package messages.
 const MAX_REQUESTS = 256; // of a turn
@@ -161,6 +161,7 @@ class Transaction {
   /** Returns the members of the changes frame that concern the actor. @param {string} state empty if unchanged */
   actorChanges(state) {
     if (this.deleted) this.activation?.checkDeletion();
+    if (this.deleted && this.writes?.notifications.length) reportLoss("the method's notifications would reach nobody, because deleteState() deletes them too; delete the state later, for example from a reminder");
     const members = this.deleted ? ['"delete_state":true'] : state ? [`"state":${state}`] : [];
     if (this.writes && !this.deleted) members.push(...this.writes.members(state !== ''));
     if (this.reminders.size) members.push(`"reminders":${JSON.stringify([...this.reminders.values()])}`);

@@ -134,7 +134,10 @@ func TestWatchersGetCommittedNotifications(t *testing.T) {
 	t.Parallel()
 	const say = flow.Method[string, none]("t.Room.say")
 	n, ctx := flowtest.Start(t, flow.HandleMethod(say, func(_ *Stock, tx *flow.Tx, text string) (none, error) {
-		switch tx.Notify(text); text {
+		if text != "delete" {
+			tx.Notify(text)
+		}
+		switch text {
 		case "field":
 			flow.StoredMap[int, int]("Held").Set(tx, 1, 1)
 		case "long key":
@@ -142,7 +145,7 @@ func TestWatchersGetCommittedNotifications(t *testing.T) {
 		case "reset":
 			tx.DeleteState()
 			flow.StoredMap[int, int]("m").Set(tx, 1, 1)
-		case "delete":
+		case "delete", "farewell":
 			tx.DeleteState()
 		}
 		return none{}, nil
@@ -153,6 +156,7 @@ func TestWatchersGetCommittedNotifications(t *testing.T) {
 	is(t, errorOf(say.Run(ctx, n.Client, "a", "field")), flow.ErrBadValue, "new name")
 	is(t, errorOf(say.Run(ctx, n.Client, "a", "long key")), flow.ErrBadResult, "limit 512")
 	is(t, errorOf(say.Run(ctx, n.Client, "a", "reset")), flow.ErrBadResult, "would be lost")
+	is(t, errorOf(say.Run(ctx, n.Client, "a", "farewell")), flow.ErrBadResult, "would reach nobody")
 	must(say.Run(ctx, n.Client, "a", "two"))
 	equal(t, must(w.Next(ctx)), "one")
 	equal(t, must(must(flow.Watch[string](ctx, n.Client, "t.Room", "a", w.Offset())).Next(ctx)), "two")

@@ -58,7 +58,7 @@ func (tx *Tx) remind(m Method[None, None], r reminder) {
 func (tx *Tx) CancelReminder(m Method[None, None]) { tx.open().remind(m, reminder{Cancel: true}) }
 
 // DeleteState deletes the actor's state, maps, notifications and reminders, including this method's
-// changes to them. Only reminders that it sets afterwards remain.
+// changes to them. Only reminders that it sets afterwards remain. A method that also notifies fails.
 func (tx *Tx) DeleteState() { tx.open().deleteState() }
 
 // Notify sends a value to the clients that watch the actor, exactly once and in order.

@@ -16,7 +16,8 @@ const inspectedCalls, inspectionInterval = 16, 256
 
 func isSampled(call uint64) bool { return call <= inspectedCalls || call%inspectionInterval == 0 }
 
-// checkDeletion reports what a method has changed in the state after DeleteState, unless it has only cleared fields.
+// checkDeletion reports a method's notifications, and what it has changed in the state after DeleteState, unless it
+// has only cleared fields.
 func (a *actor) checkDeletion(blobs blobStore) error {
 	t := reflect.TypeOf(a.state.value).Elem()
 	after, _ := marshal(a.state.value) // the state is deleted, so it need not be valid
@@ -32,6 +33,9 @@ func (a *actor) checkDeletion(blobs blobStore) error {
 				return err
 			}
 		}
+	}
+	if len(a.changes.Notifications) > 0 {
+		return reportLoss(blobs, "the actor's state", "the method's notifications would reach nobody, because DeleteState deletes them too; delete the state later, for example from a reminder")
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ func TestUnstoredChangesNameTheirField(t *testing.T) {
 	}{
 		{"[game.Current refers to a value that occurs twice", func(g *game, _ *actor) { g.Current = &g.Rounds[0] }},
 		{"[a change to game.Rounds is not stored", func(g *game, a *actor) { a.deleteState(); g.Rounds[0].N++ }},
+		{"[the method's notifications would reach nobody", func(_ *game, a *actor) { a.changes.Notifications = []raw{raw("1")}; a.deleteState() }},
 		{"[]", func(g *game, _ *actor) { g.Index, g.Ended = &g.Rounds[0], g.Began }},
 		{"[]", func(g *game, a *actor) { g.Current = new(round); a.deleteState(); g.Rounds = nil }},
 	} {

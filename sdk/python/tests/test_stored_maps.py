@@ -78,6 +78,7 @@ class AnyLanguage:
             "blob|binary": [["large blob"]],
             "state is too large.*StoredMap": [["assign", "text", "x" * (256 << 10)]],
             "would be lost": [["delete state"], ["set", 1, 1]],
+            "would reach nobody": [["delete state"]],
             "cannot be replaced": [["assign", "entries", {}]],
         }.items():
             with self.subTest(text):
@@ -104,7 +105,7 @@ class AnyLanguage:
         notifications = watch(self.shelf)
         self.shelf.write([["notify", None], ["notify", b"two"]])
         self.assertEqual([next(notifications), next(watch(self.shelf, offset=notifications.offset)), next(watch(self.shelf, offset=0))], [None, b"two", "early"])
-        self.shelf.write([["set", 2, 1], ["notify", "lost"], ["delete state"]])
+        self.shelf.write([["set", 2, 1], ["delete state"]])
         self.assertEqual(self.shelf.write([["range"], *[["notify", "new"]] * 5])[0], [])
         self.assertRaisesRegex(Gone, "deleted", watch, self.shelf, offset=notifications.offset)
 

@@ -182,8 +182,11 @@ func (v *visit) observe(ctx context.Context, probe string) object {
 		"Done": nil, "Value": nil, "DeleteState": nil, "Notify": nil, "CancelReminder": nil, "Remind": nil, "RemindEvery": nil,
 	}
 	callMethods(seen, v.tx, arguments)
+	if v.Writes && v.Ending != "deletion" { // a method cannot do both
+		seen["Notify"] = invoke(v.tx.Notify, label)
+	}
 	if v.Writes {
-		seen["Notify"], seen["write"] = invoke(v.tx.Notify, label), invoke(notes.Set, v.tx, label, label)
+		seen["write"] = invoke(notes.Set, v.tx, label, label)
 		seen["submit"] = invoke(func() { echo.Submit(v.tx, label) })
 	}
 	if v.Writes && once {

@@ -71,6 +71,7 @@ class Visit {
     // The checkpoint follows the item, because it waits until both are stored.
     for (const name of new Set(["setTags", "emit", ...membersOf(call)])) {
       if (name === "deleteState" || (["notify", "remind"].includes(name) && !request.writes)) continue;
+      if (name === "notify" && request.ending === "deletion") continue; // a method cannot do both
       const member = outcome(() => call[name]);
       if (member instanceof AbortSignal) seen[name] = { isOwn: member === this.signal, aborted: member.aborted };
       else if (typeof member !== "function") seen[name] = member;

@@ -101,6 +101,8 @@ class Visit:
         for name in sorted(dir(call), key=lambda name: (name != "emit", name)):
             if name.startswith("_") or name in ("delete_state", "set_tags", "tags") or (name in ("notify", "remind") and not writes):
                 continue
+            if name == "notify" and self.request["ending"] == "deletion":  # a method cannot do both
+                continue
             if not callable(member := outcome(getattr, call, name)):
                 seen[name] = member
             elif name not in once:

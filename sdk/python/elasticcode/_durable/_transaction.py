@@ -11,6 +11,7 @@ from .._values._writer import reusable_encoder
 from ._activation import Activation as Activation
 from ._pool_jobs import ESCAPE
 from ._stored_names import stored_name
+from ._warnings import report_loss
 from ._writes import Writes
 
 TYPE_CHECKING = False
@@ -165,6 +166,8 @@ class Transaction:
         """Returns the members of the changes frame that concern the actor."""
         if self.deleted and self.activation is not None:
             self.activation.check_deletion()
+        if self.deleted and self.writes is not None and self.writes.notifications:
+            report_loss("the method's notifications would reach nobody, because delete_state() deletes them too; delete the state later, for example from a reminder")
         members = ['"delete_state":true'] if self.deleted else [] if state is None else ['"state":' + state.decode()]
         if self.writes is not None and self.writes.is_used and not self.deleted:
             members += self.writes.members(state is not None)
