@@ -18472,7 +18472,9 @@ type CreateScopedTokenRequest struct {
 	Subject string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
 	// The token's lifetime in milliseconds. The default is 15 minutes, and the maximum is one day. The
 	// token expires no later than the token that creates it.
-	Lifetime      int64 `protobuf:"varint,7,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
+	Lifetime int64 `protobuf:"varint,7,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
+	// If true, the holder may also read the notifications from before its first watch. This needs `watch`.
+	History       bool `protobuf:"varint,8,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -18554,6 +18556,13 @@ func (x *CreateScopedTokenRequest) GetLifetime() int64 {
 		return x.Lifetime
 	}
 	return 0
+}
+
+func (x *CreateScopedTokenRequest) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
 }
 
 type ScopedToken struct {
@@ -24896,7 +24905,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\bR\x04code\x12\x14\n" +
 	"\x05token\x18P \x01(\tR\x05token\x12\x17\n" +
-	"\x03key\x18\xe8\a \x01(\tB\x04\xa8\xb5\x18\x10R\x03key\"\xc5\x01\n" +
+	"\x03key\x18\xe8\a \x01(\tB\x04\xa8\xb5\x18\x10R\x03key\"\xe5\x01\n" +
 	"\x18CreateScopedTokenRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x18\n" +
@@ -24904,7 +24913,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05watch\x18\x04 \x01(\bR\x05watch\x12\x12\n" +
 	"\x04call\x18\x05 \x01(\tR\x04call\x12\x18\n" +
 	"\asubject\x18\x06 \x01(\tR\asubject\x12\x1a\n" +
-	"\blifetime\x18\a \x01(\x03R\blifetime\"7\n" +
+	"\blifetime\x18\a \x01(\x03R\blifetime\x12\x1e\n" +
+	"\ahistory\x18\b \x01(\bB\x04\xa8\xb5\x18\x10R\ahistory\"7\n" +
 	"\vScopedToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04ends\x18\x02 \x01(\x03R\x04ends\";\n" +

@@ -92,6 +92,9 @@ func appendEnqueue(b []byte, m *Enqueue) []byte {
 	if len(m.Replaces) > 0 {
 		b = wire.Element(b, 919, m.Replaces)
 	}
+	if m.Written != 0 {
+		b = wire.Number(b, 960, m.Written)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1157,6 +1160,13 @@ func appendCall(b []byte, m *Call) []byte {
 		b = wire.Element(b, 940, m.Replaces)
 	}
 	b = wire.Flag(b, 941, m.KeyedByRunTags)
+	if m.Written != 0 {
+		b = wire.Number(b, 960, m.Written)
+	}
+	if len(m.PlugsOf) > 0 {
+		b = wire.Element(b, 961, m.PlugsOf)
+	}
+	b = wire.Flag(b, 962, m.PausedByParent)
 	return append(b, m.unknownFields...)
 }
 
@@ -1186,7 +1196,7 @@ func validCall(m *Call) bool {
 		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.SetTags...) &&
 		(m.Charge == nil || validCharge(m.Charge)) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetMisfit(), m.GetMisfitTag())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetMisfit(), m.GetMisfitTag(), m.GetPlugsOf())
 }
 
 func appendStep(b []byte, m *Step) []byte {
@@ -2063,6 +2073,13 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = wire.Element(b, 940, m.Replaces)
 	}
 	b = wire.Flag(b, 941, m.KeyedByRunTags)
+	if m.Written != 0 {
+		b = wire.Number(b, 960, m.Written)
+	}
+	if len(m.PlugsOf) > 0 {
+		b = wire.Element(b, 961, m.PlugsOf)
+	}
+	b = wire.Flag(b, 962, m.PausedByParent)
 	return append(b, m.unknownFields...)
 }
 
@@ -2126,6 +2143,8 @@ func (r *reader) readEnqueue(m *Enqueue, like *Enqueue) {
 			m.Route = uint32(r.varint())
 		case 919<<3 | text:
 			m.Replaces = r.bytes()
+		case 960<<3 | number:
+			m.Written = int64(r.varint())
 		default:
 			r.bad = true
 		}
@@ -2668,6 +2687,12 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.Replaces = r.bytes()
 		case 941<<3 | number:
 			m.KeyedByRunTags = r.varint() != 0
+		case 960<<3 | number:
+			m.Written = int64(r.varint())
+		case 961<<3 | text:
+			m.PlugsOf = r.string()
+		case 962<<3 | number:
+			m.PausedByParent = r.varint() != 0
 		default:
 			r.bad = true
 		}

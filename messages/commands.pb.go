@@ -1325,6 +1325,8 @@ type Call struct {
 	Step       *Step    `protobuf:"bytes,60,opt,name=step,proto3" json:"step,omitempty"`                               // of a call that a workflow made: which one
 	Plug       string   `protobuf:"bytes,37,opt,name=plug,proto3" json:"plug,omitempty"`                               // name of the plug that it came by, or that completed it at a gate
 	Replaces   []byte   `protobuf:"bytes,940,opt,name=replaces,proto3" json:"replaces,omitempty"`                      // the failed or cancelled call whose placeholders its result fills; from Level080 on
+	Written    int64    `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`                       // when its arguments were written, if that was before it was received; from Level080 on
+	PlugsOf    string   `protobuf:"bytes,961,opt,name=plugs_of,json=plugsOf,proto3" json:"plugs_of,omitempty"`         // of a rerun of a returned workflow: the socket whose RESULT plugs get its result; from Level080 on
 	Parents    [][]byte `protobuf:"bytes,38,rep,name=parents,proto3" json:"parents,omitempty"`                         // of a call formed at a gate: the calls that its arguments came from
 	Arrivals   [][]byte `protobuf:"bytes,39,rep,name=arrivals,proto3" json:"arrivals,omitempty"`                       // of a call formed at a gate: the arrivals that it consumed
 	RoutingKey string   `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // of a publish, and of the calls that came of it
@@ -1355,18 +1357,19 @@ type Call struct {
 	State       CallState `protobuf:"varint,4,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Large       bool      `protobuf:"varint,56,opt,name=large,proto3" json:"large,omitempty"` // some of its arguments, its result or its output are kept by reference
 	// Set while it is queued: what it waits for.
-	Paused        bool     `protobuf:"varint,94,opt,name=paused,proto3" json:"paused,omitempty"`                                    // a user paused the durable call
-	Permit        bool     `protobuf:"varint,85,opt,name=permit,proto3" json:"permit,omitempty"`                                    // the call counts toward its key's concurrency
-	Held          Hold     `protobuf:"varint,80,opt,name=held,proto3,enum=flow.v1.Hold" json:"held,omitempty"`                      // why a queued call is in no mailbox
-	RetryAt       int64    `protobuf:"varint,26,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"`                   // microseconds, while it waits for a retry
-	Ticket        uint64   `protobuf:"varint,86,opt,name=ticket,proto3" json:"ticket,omitempty"`                                    // the call's position among the woken calls or the permit holders that wait for a slot
-	Group         uint64   `protobuf:"varint,88,opt,name=group,proto3" json:"group,omitempty"`                                      // identifies a leader and its followers; 0: the call is neither, or all have ended
-	Leader        []byte   `protobuf:"bytes,89,opt,name=leader,proto3" json:"leader,omitempty"`                                     // of a follower: the call that it follows, or whose outcome it took
-	NeededVersion string   `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"` // with HOLD_VERSION, the version that it waits for
-	UnpreparedOn  []string `protobuf:"bytes,450,rep,name=unprepared_on,json=unpreparedOn,proto3" json:"unprepared_on,omitempty"`    // the nodes that could not prepare the commit for its next attempt
-	SharedLimit   string   `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`       // the last shared limit that applied to the call
-	LimitKey      string   `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`                // its key in that limit
-	LimitQueue    uint64   `protobuf:"varint,742,opt,name=limit_queue,json=limitQueue,proto3" json:"limit_queue,omitempty"`         // with HOLD_LIMIT, the number of the limit's queue that has the call
+	Paused         bool     `protobuf:"varint,94,opt,name=paused,proto3" json:"paused,omitempty"`                                          // a user paused the durable call
+	PausedByParent bool     `protobuf:"varint,962,opt,name=paused_by_parent,json=pausedByParent,proto3" json:"paused_by_parent,omitempty"` // of a step: the workflow that it returns is paused with its own; from Level080 on
+	Permit         bool     `protobuf:"varint,85,opt,name=permit,proto3" json:"permit,omitempty"`                                          // the call counts toward its key's concurrency
+	Held           Hold     `protobuf:"varint,80,opt,name=held,proto3,enum=flow.v1.Hold" json:"held,omitempty"`                            // why a queued call is in no mailbox
+	RetryAt        int64    `protobuf:"varint,26,opt,name=retry_at,json=retryAt,proto3" json:"retry_at,omitempty"`                         // microseconds, while it waits for a retry
+	Ticket         uint64   `protobuf:"varint,86,opt,name=ticket,proto3" json:"ticket,omitempty"`                                          // the call's position among the woken calls or the permit holders that wait for a slot
+	Group          uint64   `protobuf:"varint,88,opt,name=group,proto3" json:"group,omitempty"`                                            // identifies a leader and its followers; 0: the call is neither, or all have ended
+	Leader         []byte   `protobuf:"bytes,89,opt,name=leader,proto3" json:"leader,omitempty"`                                           // of a follower: the call that it follows, or whose outcome it took
+	NeededVersion  string   `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`       // with HOLD_VERSION, the version that it waits for
+	UnpreparedOn   []string `protobuf:"bytes,450,rep,name=unprepared_on,json=unpreparedOn,proto3" json:"unprepared_on,omitempty"`          // the nodes that could not prepare the commit for its next attempt
+	SharedLimit    string   `protobuf:"bytes,740,opt,name=shared_limit,json=sharedLimit,proto3" json:"shared_limit,omitempty"`             // the last shared limit that applied to the call
+	LimitKey       string   `protobuf:"bytes,741,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`                      // its key in that limit
+	LimitQueue     uint64   `protobuf:"varint,742,opt,name=limit_queue,json=limitQueue,proto3" json:"limit_queue,omitempty"`               // with HOLD_LIMIT, the number of the limit's queue that has the call
 	// Set when an attempt starts.
 	Started      int64   `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"` // when the attempt began that runs, or that ended it; 0: none does, or did
 	Session      string  `protobuf:"bytes,22,opt,name=session,proto3" json:"session,omitempty"` // lease holder, while running
@@ -1576,6 +1579,20 @@ func (x *Call) GetReplaces() []byte {
 	return nil
 }
 
+func (x *Call) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
+func (x *Call) GetPlugsOf() string {
+	if x != nil {
+		return x.PlugsOf
+	}
+	return ""
+}
+
 func (x *Call) GetParents() [][]byte {
 	if x != nil {
 		return x.Parents
@@ -1768,6 +1785,13 @@ func (x *Call) GetLarge() bool {
 func (x *Call) GetPaused() bool {
 	if x != nil {
 		return x.Paused
+	}
+	return false
+}
+
+func (x *Call) GetPausedByParent() bool {
+	if x != nil {
+		return x.PausedByParent
 	}
 	return false
 }
@@ -3108,7 +3132,9 @@ type Arrival struct {
 	// Set if this is not a value, but reserves the position of one that did not arrive.
 	Placeholder *Placeholder `protobuf:"bytes,729,opt,name=placeholder,proto3" json:"placeholder,omitempty"`
 	// The ID of the failed or cancelled call that this message stands in for.
-	Replaces      []byte `protobuf:"bytes,730,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	Replaces []byte `protobuf:"bytes,730,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// When the value was written, if it is the retry of a dead letter, in Unix microseconds.
+	Written       int64 `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3346,6 +3372,13 @@ func (x *Arrival) GetReplaces() []byte {
 	return nil
 }
 
+func (x *Arrival) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
 // Enqueue accepts one call. Sent again with the same id and content it does nothing.
 type Enqueue struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -3360,6 +3393,7 @@ type Enqueue struct {
 	Taskparent []byte                 `protobuf:"bytes,9,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
 	Flowparent []byte                 `protobuf:"bytes,10,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
 	Replaces   []byte                 `protobuf:"bytes,919,opt,name=replaces,proto3" json:"replaces,omitempty"` // as in Call
+	Written    int64                  `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`  // as in Call
 	// The one named argument is for the socket's gate: it waits there for the others.
 	ToGate        bool        `protobuf:"varint,11,opt,name=to_gate,json=toGate,proto3" json:"to_gate,omitempty"`
 	Trace         []byte      `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                           // as of the call
@@ -3481,6 +3515,13 @@ func (x *Enqueue) GetReplaces() []byte {
 	return nil
 }
 
+func (x *Enqueue) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
+}
+
 func (x *Enqueue) GetToGate() bool {
 	if x != nil {
 		return x.ToGate
@@ -3563,6 +3604,7 @@ type Arrive struct {
 	Priority      int32                  `protobuf:"varint,13,opt,name=priority,proto3" json:"priority,omitempty"`
 	Hops          uint32                 `protobuf:"varint,14,opt,name=hops,proto3" json:"hops,omitempty"`
 	Replaces      []byte                 `protobuf:"bytes,729,opt,name=replaces,proto3" json:"replaces,omitempty"`              // as in Call
+	Written       int64                  `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`               // as in Arrival
 	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
 	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // from LevelRunTags on
 	unknownFields protoimpl.UnknownFields
@@ -3702,6 +3744,13 @@ func (x *Arrive) GetReplaces() []byte {
 		return x.Replaces
 	}
 	return nil
+}
+
+func (x *Arrive) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
 }
 
 func (x *Arrive) GetTrace() []byte {
@@ -4894,12 +4943,13 @@ type StartWorkflow struct {
 	Call          *Enqueue               `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // arguments: the document, and what comes in if anything does
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // for people
 	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
-	OnError       uint32                 `protobuf:"varint,4,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"` // number of the part that begins when it has failed; 0: there is none
-	Rerun         *Rerun                 `protobuf:"bytes,5,opt,name=rerun,proto3" json:"rerun,omitempty"`                     // unset: all of it runs
-	Pinned        uint64                 `protobuf:"varint,6,opt,name=pinned,proto3" json:"pinned,omitempty"`                  // index of the model's log as of which it was read: its steps run the code that served then; 0: today's
-	Packed        []byte                 `protobuf:"bytes,7,opt,name=packed,proto3" json:"packed,omitempty"`                   // in place of parts that fit no command: reference of a large value, which is protobuf Parts
-	Once          bool                   `protobuf:"varint,8,opt,name=once,proto3" json:"once,omitempty"`                      // of a rerun: it is refused if the old one was run again before
-	Anchor        string                 `protobuf:"bytes,910,opt,name=anchor,proto3" json:"anchor,omitempty"`                 // the ID of the socket whose Route chose this partition; call.route has its version
+	OnError       uint32                 `protobuf:"varint,4,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"`                  // number of the part that begins when it has failed; 0: there is none
+	Rerun         *Rerun                 `protobuf:"bytes,5,opt,name=rerun,proto3" json:"rerun,omitempty"`                                      // unset: all of it runs
+	Pinned        uint64                 `protobuf:"varint,6,opt,name=pinned,proto3" json:"pinned,omitempty"`                                   // index of the model's log as of which it was read: its steps run the code that served then; 0: today's
+	Packed        []byte                 `protobuf:"bytes,7,opt,name=packed,proto3" json:"packed,omitempty"`                                    // in place of parts that fit no command: reference of a large value, which is protobuf Parts
+	Once          bool                   `protobuf:"varint,8,opt,name=once,proto3" json:"once,omitempty"`                                       // of a rerun: it is refused if the old one was run again before
+	Anchor        string                 `protobuf:"bytes,910,opt,name=anchor,proto3" json:"anchor,omitempty"`                                  // the ID of the socket whose Route chose this partition; call.route has its version
+	ForbidsPlugs  bool                   `protobuf:"varint,960,opt,name=forbids_plugs,json=forbidsPlugs,proto3" json:"forbids_plugs,omitempty"` // of a rerun: its sender may not run the socket of Call.plugs_of
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4995,6 +5045,13 @@ func (x *StartWorkflow) GetAnchor() string {
 		return x.Anchor
 	}
 	return ""
+}
+
+func (x *StartWorkflow) GetForbidsPlugs() bool {
+	if x != nil {
+		return x.ForbidsPlugs
+	}
+	return false
 }
 
 // Rerun says what a workflow takes over from one that has ended, of the same tree.
@@ -5131,9 +5188,10 @@ func (x *Place) GetMember() uint32 {
 type Steer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Workflow      []byte                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
-	Pause         bool                   `protobuf:"varint,2,opt,name=pause,proto3" json:"pause,omitempty"`     // false: go on
-	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`            // for its history
-	Upgrade       bool                   `protobuf:"varint,4,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // replay a durable call on the current code and move its pin; pause is ignored
+	Pause         bool                   `protobuf:"varint,2,opt,name=pause,proto3" json:"pause,omitempty"`                               // false: go on
+	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`                                      // for its history
+	Upgrade       bool                   `protobuf:"varint,4,opt,name=upgrade,proto3" json:"upgrade,omitempty"`                           // replay a durable call on the current code and move its pin; pause is ignored
+	FromParent    bool                   `protobuf:"varint,960,opt,name=from_parent,json=fromParent,proto3" json:"from_parent,omitempty"` // workflow is the ID of a step, whose own workflow was paused or resumed; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5192,6 +5250,13 @@ func (x *Steer) GetBy() string {
 func (x *Steer) GetUpgrade() bool {
 	if x != nil {
 		return x.Upgrade
+	}
+	return false
+}
+
+func (x *Steer) GetFromParent() bool {
+	if x != nil {
+		return x.FromParent
 	}
 	return false
 }
@@ -9292,6 +9357,7 @@ type ScheduleState struct {
 	Reason         string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`                                          // why the last one has made none
 	Leaps          []*Leap                `protobuf:"bytes,10,rep,name=leaps,proto3" json:"leaps,omitempty"`                                           // those that last lies behind, in order
 	Resumed        int64                  `protobuf:"varint,520,opt,name=resumed,proto3" json:"resumed,omitempty"`                                     // when its suspension last ended; earlier ticks were missed
+	Written        int64                  `protobuf:"varint,560,opt,name=written,proto3" json:"written,omitempty"`                                     // when its data was set; from Level080 on
 	Counted        uint64                 `protobuf:"varint,537,opt,name=counted,proto3" json:"counted,omitempty"`                                     // the missed ticks after last that skipped already includes; from Level080 on
 	CountedThrough int64                  `protobuf:"varint,538,opt,name=counted_through,json=countedThrough,proto3" json:"counted_through,omitempty"` // the nominal time of the latest of those
 	unknownFields  protoimpl.UnknownFields
@@ -9401,6 +9467,13 @@ func (x *ScheduleState) GetLeaps() []*Leap {
 func (x *ScheduleState) GetResumed() int64 {
 	if x != nil {
 		return x.Resumed
+	}
+	return 0
+}
+
+func (x *ScheduleState) GetWritten() int64 {
+	if x != nil {
+		return x.Written
 	}
 	return 0
 }
@@ -9778,6 +9851,7 @@ type TickCall struct {
 	Arguments     *Arguments             `protobuf:"bytes,1,opt,name=arguments,proto3" json:"arguments,omitempty"`
 	TellsTime     bool                   `protobuf:"varint,2,opt,name=tells_time,json=tellsTime,proto3" json:"tells_time,omitempty"` // the tick's time is the only argument
 	Owner         string                 `protobuf:"bytes,3,opt,name=owner,proto3" json:"owner,omitempty"`
+	Written       int64                  `protobuf:"varint,4,opt,name=written,proto3" json:"written,omitempty"` // when the arguments were set; the partition sets it from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9831,6 +9905,13 @@ func (x *TickCall) GetOwner() string {
 		return x.Owner
 	}
 	return ""
+}
+
+func (x *TickCall) GetWritten() int64 {
+	if x != nil {
+		return x.Written
+	}
+	return 0
 }
 
 // ChangeSchedule sets, pauses, resumes or deletes a named schedule. It needs LevelNamedSchedules.
@@ -21982,7 +22063,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xf2\x19\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xd4\x1a\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -22004,7 +22085,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12!\n" +
 	"\x04step\x18< \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04plug\x18% \x01(\tR\x04plug\x12\x1b\n" +
-	"\breplaces\x18\xac\a \x01(\fR\breplaces\x12\x18\n" +
+	"\breplaces\x18\xac\a \x01(\fR\breplaces\x12\x19\n" +
+	"\awritten\x18\xc0\a \x01(\x03R\awritten\x12\x1a\n" +
+	"\bplugs_of\x18\xc1\a \x01(\tR\aplugsOf\x12\x18\n" +
 	"\aparents\x18& \x03(\fR\aparents\x12\x1a\n" +
 	"\barrivals\x18' \x03(\fR\barrivals\x12\x1f\n" +
 	"\vrouting_key\x18) \x01(\tR\n" +
@@ -22038,7 +22121,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06events\x18\x1b \x03(\v2\x0e.flow.v1.EventR\x06events\x12(\n" +
 	"\x05state\x18\x04 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12\x14\n" +
 	"\x05large\x188 \x01(\bR\x05large\x12\x16\n" +
-	"\x06paused\x18^ \x01(\bR\x06paused\x12\x16\n" +
+	"\x06paused\x18^ \x01(\bR\x06paused\x12)\n" +
+	"\x10paused_by_parent\x18\xc2\a \x01(\bR\x0epausedByParent\x12\x16\n" +
 	"\x06permit\x18U \x01(\bR\x06permit\x12!\n" +
 	"\x04held\x18P \x01(\x0e2\r.flow.v1.HoldR\x04held\x12\x19\n" +
 	"\bretry_at\x18\x1a \x01(\x03R\aretryAt\x12\x16\n" +
@@ -22198,7 +22282,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\rquestion_hash\x18\xbe\x06 \x01(\tR\fquestionHash\x12\x15\n" +
 	"\x05match\x18\x98\a \x01(\tR\x05match\x12\x1b\n" +
 	"\blookback\x18\x99\a \x01(\x03R\blookback\x12(\n" +
-	"\x0fanswers_dropped\x18\x9a\a \x01(\bR\x0eanswersDropped\"\xba\x06\n" +
+	"\x0fanswers_dropped\x18\x9a\a \x01(\bR\x0eanswersDropped\"\xd5\x06\n" +
 	"\aArrival\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -22234,7 +22318,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
 	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x127\n" +
 	"\vplaceholder\x18\xd9\x05 \x01(\v2\x14.flow.v1.PlaceholderR\vplaceholder\x12\x1b\n" +
-	"\breplaces\x18\xda\x05 \x01(\fR\breplaces\"\xd5\x04\n" +
+	"\breplaces\x18\xda\x05 \x01(\fR\breplaces\x12\x19\n" +
+	"\awritten\x18\xc0\a \x01(\x03R\awritten\"\xf0\x04\n" +
 	"\aEnqueue\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x120\n" +
@@ -22251,7 +22336,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"flowparent\x18\n" +
 	" \x01(\fR\n" +
 	"flowparent\x12\x1b\n" +
-	"\breplaces\x18\x97\a \x01(\fR\breplaces\x12\x17\n" +
+	"\breplaces\x18\x97\a \x01(\fR\breplaces\x12\x19\n" +
+	"\awritten\x18\xc0\a \x01(\x03R\awritten\x12\x17\n" +
 	"\ato_gate\x18\v \x01(\bR\x06toGate\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12\x14\n" +
 	"\x05delay\x18P \x01(\x03R\x05delay\x12\x1d\n" +
@@ -22261,7 +22347,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1b\n" +
 	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12,\n" +
 	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x15\n" +
-	"\x05route\x18\x8e\a \x01(\rR\x05route:\f\x8a\xb5\x18\b\b\x01\x10\x01\x18\x01 \x01\"\xd0\x03\n" +
+	"\x05route\x18\x8e\a \x01(\rR\x05route:\f\x8a\xb5\x18\b\b\x01\x10\x01\x18\x01 \x01\"\xeb\x03\n" +
 	"\x06Arrive\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -22282,7 +22368,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05owner\x18\f \x01(\tR\x05owner\x12\x1a\n" +
 	"\bpriority\x18\r \x01(\x05R\bpriority\x12\x12\n" +
 	"\x04hops\x18\x0e \x01(\rR\x04hops\x12\x1b\n" +
-	"\breplaces\x18\xd9\x05 \x01(\fR\breplaces\x12\x14\n" +
+	"\breplaces\x18\xd9\x05 \x01(\fR\breplaces\x12\x19\n" +
+	"\awritten\x18\xc0\a \x01(\x03R\awritten\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
 	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x0e\x10\x01\x18\x00 \x01\"\x95\x01\n" +
 	"\vPlaceholder\x12\x12\n" +
@@ -22381,7 +22468,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bVariable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x06source\x18\x02 \x01(\x0e2\x17.flow.v1.VariableSourceR\x06source\x12\x12\n" +
-	"\x04part\x18\x03 \x01(\rR\x04part\"\x9a\x02\n" +
+	"\x04part\x18\x03 \x01(\rR\x04part\"\xc0\x02\n" +
 	"\rStartWorkflow\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +
@@ -22391,7 +22478,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06pinned\x18\x06 \x01(\x04R\x06pinned\x12\x16\n" +
 	"\x06packed\x18\a \x01(\fR\x06packed\x12\x12\n" +
 	"\x04once\x18\b \x01(\bR\x04once\x12\x17\n" +
-	"\x06anchor\x18\x8e\a \x01(\tR\x06anchor:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"\x95\x01\n" +
+	"\x06anchor\x18\x8e\a \x01(\tR\x06anchor\x12$\n" +
+	"\rforbids_plugs\x18\xc0\a \x01(\bR\fforbidsPlugs:\f\x8a\xb5\x18\b\b\x1a\x10\x01\x18\x01 \x01\"\x95\x01\n" +
 	"\x05Rerun\x12\x0e\n" +
 	"\x02of\x18\x01 \x01(\fR\x02of\x12\"\n" +
 	"\x04from\x18\x02 \x03(\v2\x0e.flow.v1.PlaceR\x04from\x12\x19\n" +
@@ -22401,12 +22489,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06_input\"3\n" +
 	"\x05Place\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x16\n" +
-	"\x06member\x18\x02 \x01(\rR\x06member\"q\n" +
+	"\x06member\x18\x02 \x01(\rR\x06member\"\x93\x01\n" +
 	"\x05Steer\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\fR\bworkflow\x12\x14\n" +
 	"\x05pause\x18\x02 \x01(\bR\x05pause\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x18\n" +
-	"\aupgrade\x18\x04 \x01(\bR\aupgrade:\f\x8a\xb5\x18\b\b(\x10\x01\x18\x00 \x01\"\xe7\x02\n" +
+	"\aupgrade\x18\x04 \x01(\bR\aupgrade\x12 \n" +
+	"\vfrom_parent\x18\xc0\a \x01(\bR\n" +
+	"fromParent:\f\x8a\xb5\x18\b\b(\x10\x01\x18\x00 \x01\"\xe7\x02\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\fR\bworkflow\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\tR\x05event\x12\x12\n" +
@@ -22796,7 +22886,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"tells_time\x18\a \x01(\bR\ttellsTime\x12\x0e\n" +
 	"\x02on\x18\b \x01(\bR\x02on\x12\x14\n" +
 	"\x05owner\x18\t \x01(\tR\x05owner\x12\x1d\n" +
-	"\tsuspended\x18\x88\x04 \x01(\bR\tsuspended\"\xf7\x02\n" +
+	"\tsuspended\x18\x88\x04 \x01(\bR\tsuspended\"\x92\x03\n" +
 	"\rScheduleState\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12-\n" +
@@ -22810,6 +22900,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05leaps\x18\n" +
 	" \x03(\v2\r.flow.v1.LeapR\x05leaps\x12\x19\n" +
 	"\aresumed\x18\x88\x04 \x01(\x03R\aresumed\x12\x19\n" +
+	"\awritten\x18\xb0\x04 \x01(\x03R\awritten\x12\x19\n" +
 	"\acounted\x18\x99\x04 \x01(\x04R\acounted\x12(\n" +
 	"\x0fcounted_through\x18\x9a\x04 \x01(\x03R\x0ecountedThrough\"L\n" +
 	"\x04Leap\x12\x14\n" +
@@ -22845,12 +22936,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05calls\x18\x0f \x01(\x04R\x05calls\x12\x18\n" +
 	"\askipped\x18\x10 \x01(\x04R\askipped\x12\x16\n" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06socket\x18\x12 \x01(\tR\x06socket\"q\n" +
+	"\x06socket\x18\x12 \x01(\tR\x06socket\"\x8b\x01\n" +
 	"\bTickCall\x120\n" +
 	"\targuments\x18\x01 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x1d\n" +
 	"\n" +
 	"tells_time\x18\x02 \x01(\bR\ttellsTime\x12\x14\n" +
-	"\x05owner\x18\x03 \x01(\tR\x05owner\"\xfe\x01\n" +
+	"\x05owner\x18\x03 \x01(\tR\x05owner\x12\x18\n" +
+	"\awritten\x18\x04 \x01(\x03R\awritten\"\xfe\x01\n" +
 	"\x0eChangeSchedule\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +

@@ -6343,12 +6343,13 @@ func (x *StoredStep) GetRow() []byte {
 	return nil
 }
 
-// BusiestQuery requests the sockets that have the most recent calls.
+// BusiestQuery requests the sockets that have the most calls in a range of time.
 type BusiestQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // the IDs to choose from; if empty, all
 	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // omit sockets that have been idle since this time
 	Rows          int32                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // count the calls before this time; if 0, all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6404,10 +6405,18 @@ func (x *BusiestQuery) GetRows() int32 {
 	return 0
 }
 
+func (x *BusiestQuery) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type RankedSocket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
 	Rank          float64                `protobuf:"fixed64,2,opt,name=rank,proto3" json:"rank,omitempty"`   // higher is busier; comparable between partitions
+	Calls         uint64                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"`  // in the requested range; nodes of release 0.7.0 leave it 0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6452,6 +6461,13 @@ func (x *RankedSocket) GetSocket() string {
 func (x *RankedSocket) GetRank() float64 {
 	if x != nil {
 		return x.Rank
+	}
+	return 0
+}
+
+func (x *RankedSocket) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
 	}
 	return 0
 }
@@ -11169,14 +11185,16 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"StoredStep\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03row\x18\x02 \x01(\fR\x03row\"R\n" +
+	"\x03row\x18\x02 \x01(\fR\x03row\"h\n" +
 	"\fBusiestQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x12\n" +
-	"\x04rows\x18\x03 \x01(\x05R\x04rows\":\n" +
+	"\x04rows\x18\x03 \x01(\x05R\x04rows\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"P\n" +
 	"\fRankedSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04rank\x18\x02 \x01(\x01R\x04rank\"Z\n" +
+	"\x04rank\x18\x02 \x01(\x01R\x04rank\x12\x14\n" +
+	"\x05calls\x18\x03 \x01(\x04R\x05calls\"Z\n" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +

@@ -93,6 +93,7 @@ type WorkflowState struct {
 	Forced          bool                   `protobuf:"varint,130,opt,name=forced,proto3" json:"forced,omitempty"`                                          // it was cancelled with force, and so are its steps
 	NothingDeferred bool                   `protobuf:"varint,260,opt,name=nothing_deferred,json=nothingDeferred,proto3" json:"nothing_deferred,omitempty"` // it has no held steps, waiting lists or members to delete; from LevelPointReads on
 	ExactDivision   bool                   `protobuf:"varint,285,opt,name=exact_division,json=exactDivision,proto3" json:"exact_division,omitempty"`       // an evaluation in its tree has exact_division
+	SteerFrom       []byte                 `protobuf:"bytes,960,opt,name=steer_from,json=steerFrom,proto3" json:"steer_from,omitempty"`                    // the key from which its running steps have yet to learn of a pause or a resume; from Level080 on
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -279,6 +280,13 @@ func (x *WorkflowState) GetExactDivision() bool {
 		return x.ExactDivision
 	}
 	return false
+}
+
+func (x *WorkflowState) GetSteerFrom() []byte {
+	if x != nil {
+		return x.SteerFrom
+	}
+	return nil
 }
 
 // Alarm is when a part's time is over.
@@ -981,7 +989,7 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\n" +
 	"\x17messages/workflow.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\",\n" +
 	"\x05Parts\x12#\n" +
-	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xbe\x04\n" +
+	"\x05parts\x18\x01 \x03(\v2\r.flow.v1.PartR\x05parts\"\xde\x04\n" +
 	"\rWorkflowState\x12\x12\n" +
 	"\x04tree\x18\x01 \x01(\x04R\x04tree\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\rR\x04root\x12\x12\n" +
@@ -1005,7 +1013,9 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\acounted\x18\xf0\x01 \x01(\bR\acounted\x12\x17\n" +
 	"\x06forced\x18\x82\x01 \x01(\bR\x06forced\x12*\n" +
 	"\x10nothing_deferred\x18\x84\x02 \x01(\bR\x0fnothingDeferred\x12&\n" +
-	"\x0eexact_division\x18\x9d\x02 \x01(\bR\rexactDivision\"E\n" +
+	"\x0eexact_division\x18\x9d\x02 \x01(\bR\rexactDivision\x12\x1e\n" +
+	"\n" +
+	"steer_from\x18\xc0\a \x01(\fR\tsteerFrom\"E\n" +
 	"\x05Alarm\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06rested\x18\x02 \x01(\x03R\x06rested\x12\x14\n" +

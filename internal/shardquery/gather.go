@@ -65,7 +65,9 @@ func Merge(q *messages.QueryRequest, responses []*messages.QueryResponse) (*mess
 		merged.Activity = byKey(concat(responses, (*messages.QueryResponse).GetActivity), (*messages.SocketActivity).GetSocket, addActivity)
 	case *messages.QueryRequest_Busiest:
 		merged.Busiest = byKey(concat(responses, (*messages.QueryResponse).GetBusiest), (*messages.RankedSocket).GetSocket, addRank)
-		slices.SortStableFunc(merged.Busiest, func(a, b *messages.RankedSocket) int { return cmp.Compare(b.Rank, a.Rank) })
+		slices.SortStableFunc(merged.Busiest, func(a, b *messages.RankedSocket) int {
+			return cmp.Or(cmp.Compare(b.Calls, a.Calls), cmp.Compare(b.Rank, a.Rank))
+		})
 	case *messages.QueryRequest_Sinks:
 		key := func(p *messages.SinkProgress) [2]string { return [2]string{p.Sink, p.Socket} }
 		merged.Sinks = byKey(concat(responses, (*messages.QueryResponse).GetSinks), key, addProgress)
@@ -185,6 +187,7 @@ func addActivity(to, from *messages.SocketActivity) {
 // addRank adds two ranks, which are binary logarithms.
 func addRank(to, from *messages.RankedSocket) {
 	high, low := max(to.Rank, from.Rank), min(to.Rank, from.Rank)
+	to.Calls += from.Calls
 	to.Rank = high + math.Log2(1+math.Exp2(low-high))
 }
 

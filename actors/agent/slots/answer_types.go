@@ -22,8 +22,11 @@ func limitAnswerTypes(c *messages.Changes) {
 		}
 		room -= len(w.Schema)
 	}
-	c.Discarded = c.Discarded[:min(len(c.Discarded), messages.MaxDiscarded)]
-	for _, d := range c.Discarded {
+	c.Discarded = c.Discarded[:min(len(c.Discarded), messages.MaxAccepted)]
+	for i, d := range c.Discarded {
+		if i >= messages.MaxDiscarded { // it only gets a dead letter
+			d.Reason = ""
+		}
 		d.Reason = strings.ToValidUTF8(d.Reason[:min(len(d.Reason), maxDiscardReason)], "")
 	}
 }

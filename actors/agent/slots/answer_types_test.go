@@ -10,14 +10,14 @@ import (
 
 func TestAnswerTypesAreLimited(t *testing.T) {
 	large := strings.Repeat("x", 20_000)
-	const want = "20000 0 2 16"
+	const want = "20000 0 2 17 0"
 	c := &messages.Changes{Awaits: []*messages.Awaited{{Schema: large}, {Schema: large}, {Schema: "{}"}}}
 	for range messages.MaxDiscarded + 1 {
 		c.Discarded = append(c.Discarded, &messages.DiscardedAnswer{Reason: large})
 	}
 	limitAnswerTypes(c)
-	if got := fmt.Sprint(len(c.Awaits[0].Schema), len(c.Awaits[1].Schema), len(c.Awaits[2].Schema), len(c.Discarded)); got != want {
-		t.Errorf("the sizes of the schemas and the number of discarded answers are %s, want %s", got, want)
+	if got := fmt.Sprint(len(c.Awaits[0].Schema), len(c.Awaits[1].Schema), len(c.Awaits[2].Schema), len(c.Discarded), len(c.Discarded[messages.MaxDiscarded].Reason)); got != want {
+		t.Errorf("the sizes of the schemas, the number of discarded answers and the size of the last reason are %s, want %s", got, want)
 	}
 }
 

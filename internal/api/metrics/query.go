@@ -199,10 +199,10 @@ func (s *stepRows) report(since int64) (steps []*messages.StepMetrics) {
 	return steps
 }
 
-// busiest reads the n sockets of a scope that have the most calls in a window. It avoids reading
-// every socket's rows by first selecting candidates that have had many calls recently.
+// busiest reads the n sockets of a scope that have the most calls in a window. The partitions count
+// the calls, so that only the rows of a few candidates are sent.
 func (r *reader) busiest(ctx context.Context, sc *scope, w window, n int) (*result, error) {
-	candidates, err := r.candidates(ctx, sc, w.aligned(metric.Minute).since, max(2*n, minCandidates))
+	candidates, err := r.candidates(ctx, sc, w.aligned(metric.Minute), max(2*n, minCandidates))
 	if err != nil {
 		return nil, err
 	}
@@ -223,10 +223,10 @@ func (r *reader) busiest(ctx context.Context, sc *scope, w window, n int) (*resu
 	return found, nil
 }
 
-// candidates narrows a scope to the n sockets with the most recent calls.
-func (r *reader) candidates(ctx context.Context, sc *scope, since int64, n int) (*scope, error) {
+// candidates narrows a scope to the n sockets with the most calls in a window.
+func (r *reader) candidates(ctx context.Context, sc *scope, w window, n int) (*scope, error) {
 	response, err := r.gather(ctx, sc, func(ids []string) *messages.QueryRequest {
-		return &messages.QueryRequest{Query: &messages.QueryRequest_Busiest{Busiest: &messages.BusiestQuery{Sockets: ids, Since: since, Rows: int32(n)}}}
+		return &messages.QueryRequest{Query: &messages.QueryRequest_Busiest{Busiest: &messages.BusiestQuery{Sockets: ids, Since: w.since, Until: w.query(nil, false).Until, Rows: int32(n)}}}
 	})
 	if err != nil {
 		return nil, err

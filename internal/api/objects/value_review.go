@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/external"
 	"github.com/elasticcode/flow/internal/state/model/values"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -62,7 +63,7 @@ func (o *Service) reviewValues(ctx context.Context, processor *messages.Object, 
 	if len(findings) > 0 {
 		verdict.Refusal = refusalOf(processor, findings).Info()
 	} else {
-		verdict.Periods = o.withoutEmptyPeriods(ctx, processor, periods)
+		verdict.Periods = periods
 	}
 	reply, _, err := o.cluster.Propose(ctx, messages.Meta, verdict)
 	return rpc.Refusal(reply, err)
@@ -122,7 +123,7 @@ func (o *Service) searchShard(ctx context.Context, processor, socket *messages.O
 			return nil, err
 		}
 		for _, call := range listed.GetPage().GetCalls() {
-			if !risk.Covers(call.Received) || keepsItsCode(processor.GetProcessor(), call) {
+			if !risk.Covers(lineage.Written(call)) || keepsItsCode(processor.GetProcessor(), call) {
 				continue
 			}
 			read, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(partition), Query: &messages.QueryRequest_Call{Call: &messages.CallQuery{Id: call.Id, Arguments: true}}})
@@ -158,23 +159,6 @@ func (o *Service) socketsOfFunction(ctx context.Context, processor *messages.Obj
 		return nil
 	})
 	return sockets, err
-}
-
-// withoutEmptyPeriods removes the past periods of the functions that have no unfinished calls. A rollback
-// must not wait for a partition, so a period stays if its calls cannot be counted soon.
-func (o *Service) withoutEmptyPeriods(ctx context.Context, processor *messages.Object, periods []*messages.ValuePeriod) []*messages.ValuePeriod {
-	ctx, cancel := context.WithTimeout(ctx, gatePatience)
-	defer cancel()
-	return slices.DeleteFunc(periods, func(p *messages.ValuePeriod) bool {
-		if p.Until == 0 || strings.HasSuffix(p.Subject, ".*") {
-			return false
-		}
-		sockets, err := o.socketsOfFunction(ctx, processor, p.Subject)
-		return err == nil && !slices.ContainsFunc(sockets, func(socket *messages.Object) bool {
-			calls, _, err := o.countUnended(ctx, socket, true)
-			return calls > 0 || err != nil
-		})
-	})
 }
 
 // allowChanges checks that a caller who overrides the refusal may deploy code. A restart needs less.

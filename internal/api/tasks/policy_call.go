@@ -50,7 +50,7 @@ func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call
 		}
 		e := &messages.Enqueue{Id: messages.NewCallID(key, to.Partition, 0).Bytes(), Socket: to.ID, Arguments: shallow(old.Arguments), Owner: owner,
 			Priority: old.Priority, Tracking: old.Tracking, Parent: old.Id, Tags: old.Tags, RunTags: old.RunTags, Policy: old.Policy}
-		e.NotBefore, e.Replaces = startOfRerun(old), lineage.Replaced(old)
+		e.NotBefore, e.Replaces, e.Written = startOfRerun(old), lineage.Replaced(old), lineage.Written(old)
 		if err := w.sockets.Place(ctx, to, e); err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/spread"
 	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
@@ -226,6 +227,9 @@ func (w *Workflows) Rerun(ctx context.Context, request *connect.Request[messages
 	home, c := id.Partition(), start.Call
 	c.Tags, c.RunTags = old.Tags, old.RunTags
 	c.Id, c.Owner, c.Priority, c.Tracking, c.Parent = messages.NewCallID(key, home, 0).Bytes(), owner, old.Priority, old.Tracking, id.Bytes()
+	if socket := lineage.ResultSocket(old); socket != "" {
+		start.ForbidsPlugs = !w.Calls.May(bounded, messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: socket})
+	}
 	if m.From == "" && m.Data == nil {
 		start.Once = true
 		if err := w.checkInnerRerun(bounded, op, subject, old); err != nil {

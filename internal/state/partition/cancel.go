@@ -26,6 +26,10 @@ func cancel(ctx *apply.Context, c *messages.Cancel) (*messages.Reply, *messages.
 }
 
 func steer(ctx *apply.Context, c *messages.Steer) (*messages.Reply, *messages.Error) {
+	if c.FromParent && ctx.Partition.Level >= messages.Level080 {
+		workflows.SteerStep(ctx, messages.CallIDFrom(c.Workflow), c.Pause)
+		return &messages.Reply{}, nil
+	}
 	return onWorkflow(ctx, "steer workflow", c.Workflow, func(place call.Place) (*messages.Reply, *messages.Error) {
 		switch rec := call.At(ctx.Tx, place); {
 		case rec.Kind.Durable():

@@ -93,8 +93,8 @@ func backlog(k *socket.Socket) int64 {
 	return int64(calls)
 }
 
-// Busiest returns the sockets that have the most recent calls, among those that were active in the
-// requested range or after it. It reads no closed rows.
+// Busiest returns the sockets that have the most calls in the requested range. It also returns those whose
+// calls are spread, because only the sum over their shards ranks them.
 func Busiest(view kv.View, q *messages.BusiestQuery) (ranked []*messages.RankedSocket) {
 	active := slices.DeleteFunc(socket.States(view), func(k *socket.Socket) bool { return k.Metrics.Open.End() <= q.Since })
 	slices.SortStableFunc(active, func(a, b *socket.Socket) int { return cmp.Compare(b.Metrics.Rank(), a.Metrics.Rank()) })
@@ -102,15 +102,24 @@ func Busiest(view kv.View, q *messages.BusiestQuery) (ranked []*messages.RankedS
 	for _, id := range q.Sockets {
 		visible[id] = true
 	}
+	var spread []*messages.RankedSocket
 	for _, k := range active {
-		if len(ranked) >= int(q.Rows) {
-			break
+		id := socket.ID(view, k.Number)
+		if isVisible := len(visible) == 0 && id == messages.OwnerSocket(id) || visible[id]; !isVisible {
+			continue
 		}
-		if id := socket.ID(view, k.Number); len(visible) == 0 && id == messages.OwnerSocket(id) || visible[id] {
-			ranked = append(ranked, &messages.RankedSocket{Socket: id, Rank: k.Metrics.Rank()})
+		one := &messages.RankedSocket{Socket: id, Rank: k.Metrics.Rank()}
+		for row := range k.Metrics.Rows(view, k.Number, q.Since, cmp.Or(q.Until, math.MaxInt64)) {
+			one.Calls += row.Completed()
+		}
+		if configured, ok := socket.Load(view, id, nil); ok && configured.Config.GetRoute() != nil {
+			spread = append(spread, one)
+		} else {
+			ranked = append(ranked, one)
 		}
 	}
-	return ranked
+	slices.SortStableFunc(ranked, func(a, b *messages.RankedSocket) int { return cmp.Compare(b.Calls, a.Calls) })
+	return append(ranked[:min(len(ranked), int(q.Rows))], spread...)
 }
 
 // Activity returns what the health of sockets is derived from. It omits sockets that are idle.

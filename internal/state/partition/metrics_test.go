@@ -266,3 +266,24 @@ func TestOldestWaitFindsAStarvingCallButNotABackoff(t *testing.T) {
 		t.Errorf("the oldest call has waited for %d µs, want 300 s", got)
 	}
 }
+
+func TestBusiestCountsTheCallsOfTheWholeRange(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("early")
+	w.Socket("late")
+	w.Grant("a/1", "s", 3)
+	began := w.Now
+	w.Finish("early", "e1", "e2", "e3")
+	w.Later(23 * metric.Hour)
+	w.Finish("late", "l1", "l2")
+	w.Later(metric.Minute)
+	for q, want := range map[*messages.BusiestQuery]string{
+		{Since: began - metric.Minute, Rows: 1}:                             "early 3",
+		{Since: began + metric.Hour, Rows: 1}:                               "late 2",
+		{Since: began - metric.Minute, Until: began + metric.Hour, Rows: 1}: "early 3",
+	} {
+		if got := partition.Busiest(w.State, q); len(got) != 1 || fmt.Sprint(got[0].Socket, " ", got[0].Calls) != want {
+			t.Errorf("%v: got %v, want %s", q, got, want)
+		}
+	}
+}

@@ -105,7 +105,16 @@ func (o *oracle) fireSchedule(m *messages.FireSchedule) string {
 	if len(t.taken) > 0 && k.config.Schedule.Overlap == "skip" {
 		overlaps = open(o.call(schedules.TickID(k.id, t.taken[len(t.taken)-1], o.group)))
 	}
-	if m.Misfit != "" || o.full(k, 1, sizeOf(m.Arguments)) || k.config.MaxLength == 0 && waiting >= 1000 || overlaps {
+	size := sizeOf(m.Arguments)
+	full := o.full(k, 1, size) || k.config.MaxLength == 0 && waiting >= 1000
+	if fits := k.config.MaxLengthBytes <= 0 || int64(size) <= k.config.MaxLengthBytes; full && fits && o.level >= messages.Level080 && k.config.Schedule.Missed != "skip" {
+		full = false // unless the previous tick's call has yet to start
+		if len(t.taken) > 0 {
+			previous := o.call(schedules.TickID(k.id, t.taken[len(t.taken)-1], o.group))
+			full = open(previous) && previous.state == IsQueued && previous.attempt == 0
+		}
+	}
+	if m.Misfit != "" || full || overlaps {
 		t.skipped++
 		o.scheduled(k)
 		return ""

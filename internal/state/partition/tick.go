@@ -135,6 +135,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return max(1, calls.ForceSteps(ctx, t.Number(), t.From()))
 	case timer.ActorExpiry:
 		calls.ExpireActor(ctx, t)
+	case timer.StartExpiry:
+		return calls.StartExpiry(ctx, t, budget)
 	case timer.PurgeClass:
 		return calls.PurgeClass(ctx, t, budget)
 	case timer.MoveActors:

@@ -208,6 +208,7 @@ class Local(unittest.TestCase):
             fulfil.answer("paid", "many", match="pay_7")
         fulfil.answer(PAID, 5, match="pay_7")
         self.assertEqual(call.get(), 5)
+        self.assertEqual(["discarded an answer to paid" in str(letter) for letter in self.local.dead_letters], [True])
 
     def test_transactions_send_when_they_commit(self):
         answered, refused = collect.submit("a", 3, timeout="1h"), collect.submit("a!")

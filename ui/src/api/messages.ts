@@ -1575,6 +1575,7 @@ export interface Arrival {
   runTags?: RunTags;
   placeholder?: Placeholder;
   replaces?: string;
+  written?: string;
 }
 
 export type ArrivalState = "ARRIVAL_WAITING" | "ARRIVAL_CONSUMED" | "ARRIVAL_DEAD" | "ARRIVAL_CANCELLED";
@@ -2591,6 +2592,7 @@ export interface CreateScopedTokenRequest {
   call?: string;
   subject?: string;
   lifetime?: string;
+  history?: boolean;
 }
 
 export interface ScopedToken {

@@ -55,6 +55,31 @@ func hasInProcessMisfit(view kv.View, processor *messages.Object) bool {
 	return slices.ContainsFunc(store.AllNodes(view), func(node *messages.Object) bool { return isInProcessMisfit(node, processor) })
 }
 
+// checkVariables refuses a new variable or secret that no code would see, because all of the processor's nodes
+// run its calls in their own process. Removing one is always allowed.
+func checkVariables(view kv.View, op string, old, fresh *messages.Object) *messages.Error {
+	before, after := old.GetProcessor(), fresh.GetProcessor()
+	known := slices.Concat(before.Env, before.Secrets)
+	isAdded := slices.ContainsFunc(slices.Concat(after.Env, after.Secrets), func(pair string) bool { return !slices.Contains(known, pair) })
+	if !isAdded || store.FeatureLevel(view) < messages.Level080 || !runsOnlyInProcess(view, old) {
+		return nil
+	}
+	return messages.Errorf(messages.Invalid, op, old.Name, "cannot set variables or secrets, because the processor's calls run in your own program, which does not receive them").
+		WithHint("set them in the environment of that program")
+}
+
+// runsOnlyInProcess reports whether a processor has nodes, and all of them are libraries.
+func runsOnlyInProcess(view kv.View, processor *messages.Object) (found bool) {
+	for _, node := range store.AllNodes(view) {
+		if e := node.GetNode().External; e.GetProcessor() == processor.Id {
+			if found = e.InProcess; !found {
+				return false
+			}
+		}
+	}
+	return found
+}
+
 // isOnlyNode reports whether the network has no node but one embedded server. No other node can then
 // return with the current version.
 func isOnlyNode(view kv.View) bool {

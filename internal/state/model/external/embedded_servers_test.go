@@ -89,3 +89,25 @@ func TestLimitsOfAProcessDoNotFitANodeThatRunsCallsItself(t *testing.T) {
 		}
 	}
 }
+
+func TestVariablesAreRefusedIfOnlyLibrariesRunTheProcessor(t *testing.T) {
+	for field, p := range map[string]*messages.Processor{"env": {Env: []string{"DRY_RUN=1"}}, "secrets": {Secrets: []string{"KEY=key"}}} {
+		w := Founded(t, 8)
+		startEmbedded(w, "a", 2, "v1")
+		update := &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Fields: []string{"processor." + field},
+			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: p}}}
+		w.Refused(update, messages.Invalid, "does not receive them")
+		w.Set("shop", &messages.Processor{}, "processor."+field)
+	}
+}
+
+func TestVariablesAreAcceptedIfANodeStartsProcesses(t *testing.T) {
+	w := Founded(t, 8)
+	startEmbedded(w, "a", 2, "v1")
+	up := EmbeddedUp("b", 1, "v1")
+	up.Node.Embedded.InProcess = false
+	w.Do(up)
+	if w.Set("shop", &messages.Processor{Env: []string{"DRY_RUN=1"}}, "processor.env"); len(w.Processor("shop").GetProcessor().Env) != 1 {
+		t.Errorf("the processor is %v", w.Processor("shop"))
+	}
+}

@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -84,7 +85,7 @@ func CheckUpdate(c Context, op string, old, fresh *messages.Object, fields []str
 			return messages.Errorf(messages.Conflict, op, old.Name, "cannot change the prefix, because the app is already deployed").
 				WithHint("create another processor, and set its prefix before you start its nodes")
 		}
-		return KeepCode(op, before, fresh)
+		return cmp.Or(checkVariables(c, op, old, fresh), KeepCode(op, before, fresh))
 	case before.RunsExternally():
 		// The version cannot serve during the build, because the slots move to other nodes.
 		before.Proven, after.PreviousCommit = false, ""

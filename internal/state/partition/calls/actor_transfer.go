@@ -57,6 +57,8 @@ func RestoreActor(ctx *apply.Context, id keyed.ID, a *messages.MovedActor) {
 		expiry := actor.Expiry{Active: min(a.Active, ctx.Now), Timer: max(a.Active+apply.Micros(class.Expire), ctx.Now)}
 		expiry.Save(ctx.Tx, id)
 		ctx.SetTimer(ExpiryTimer(id, expiry.Timer))
+	} else if ctx.Partition.Level >= messages.Level080 { // it may have left before a new expiry reached it
+		touchActor(ctx, id)
 	}
 	setPaused(ctx, id, a.Paused)
 	for _, r := range a.Data.Reminders {

@@ -34,6 +34,7 @@ func BindClass(ctx *apply.Context, k *socket.Socket) {
 	if !ok {
 		class = actor.NewClass(ctx.Tx, k.Config.Processor, name, keyed.ClassScope|ctx.NewNumber())
 	}
+	applyNewExpiry(ctx, class, k.Config.Expire)
 	class.Expire = k.Config.Expire
 	class.Save(ctx.Tx)
 	actor.SetMethod(ctx.Tx, class.Scope, method, k.ID)

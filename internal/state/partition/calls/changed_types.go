@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -24,11 +25,11 @@ func AddChanges(view kv.View, start *messages.Start, p *processor.Processor, rec
 	}
 }
 
-// changesSince returns the changes since a call's arrival, and since the time of its actor's state.
+// changesSince returns the changes since a call's arguments were written, and since the time of its actor's state.
 func changesSince(view kv.View, p *processor.Processor, function string, rec *call.Record) (changes []*messages.ValueChange) {
 	// A commit from git gets only the pinned calls that were meant for it.
 	if isPinned := rec.Step.GetCommit() != "" || rec.Step.GetPinned() != 0; !isPinned || messages.IsVersion(p.Config.GetCommit()) {
-		changes = p.PeriodAt(function, rec.Received).GetChanges()
+		changes = p.PeriodAt(function, lineage.Written(rec.Call)).GetChanges()
 	}
 	if stored := stateOf(view, rec).Updated; stored != 0 {
 		changes = slices.Concat(changes, p.PeriodAt(processor.StatesOf(function), stored).GetChanges())

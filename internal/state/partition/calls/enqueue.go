@@ -163,7 +163,7 @@ func Accept(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *message
 		Policy: e.Policy, RunTags: e.RunTags,
 	}}
 	if ctx.Partition.Level >= messages.Level080 {
-		rec.Replaces = e.Replaces
+		rec.Replaces, rec.Written = e.Replaces, e.Written
 	}
 	run := messages.CallIDFrom(e.Tracking)
 	if run.IsZero() {

@@ -37,7 +37,7 @@ func firePlugs(ctx *apply.Context, k *socket.Socket, rec *call.Record, e plugs.E
 	if rec.State == messages.CallState_FINISHED {
 		sendUnsent(ctx, k, rec.Seq)
 	}
-	for _, m := range plugs.Outgoing(k.Config.Plugs, rec, e) {
+	for _, m := range plugs.Outgoing(plugsOf(ctx, k, rec), rec, e) {
 		if ctx.Partition.Level >= messages.Level080 {
 			m.Replaces = lineage.Replaced(rec.Call)
 		}
@@ -51,6 +51,16 @@ func firePlugs(ctx *apply.Context, k *socket.Socket, rec *call.Record, e plugs.E
 		holdBack(ctx, k, rec.Seq, placeholderOf(rec), 0)
 	}
 	sendUnblocked(ctx, k)
+}
+
+// plugsOf returns the plugs that an ended call of a socket fires.
+func plugsOf(ctx *apply.Context, k *socket.Socket, rec *call.Record) []*messages.PlugTo {
+	if rec.PlugsOf != "" && rec.State == messages.CallState_FINISHED {
+		if source, ok := ctx.Socket(rec.PlugsOf); ok {
+			return source.Config.Plugs
+		}
+	}
+	return k.Config.Plugs
 }
 
 // standIn lets the result of a new call fill the placeholder of an open call that it is about to replace. All

@@ -75,7 +75,7 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	m := &messages.SendCall{Name: rec.Name, RelayOf: rec.Id, Hops: rec.Hops, Call: &messages.Enqueue{
 		Id: id.Bytes(), Socket: k.ID, Arguments: call.Arguments(ctx.Tx, rec), Owner: rec.Owner, Priority: rec.Priority,
 		Tracking: rec.Tracking, Parent: rec.Parent, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
-		Trace: rec.Trace, NotBefore: rec.NotBefore, Tags: rec.Tags, RunTags: rec.RunTags, Policy: rec.Policy, Replaces: rec.Replaces,
+		Trace: rec.Trace, NotBefore: rec.NotBefore, Tags: rec.Tags, RunTags: rec.RunTags, Policy: rec.Policy, Replaces: rec.Replaces, Written: rec.Written,
 	}}
 	if k.Config.Kind.Durable() {
 		m.Accepted = cmp.Or(inbox.Inbox(rec.Seq).Reader(ctx.Tx).Accepted, rec.Received)

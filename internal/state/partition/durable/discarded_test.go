@@ -43,5 +43,10 @@ func TestOnlyReceivedAnswersAreNotedAsDiscarded(t *testing.T) {
 			}
 		}
 		want(t, "history", fmt.Sprint(notes), noted)
+		if level >= messages.Level080 {
+			w.WantDead("discarded an answer to go: reason 2")
+		} else {
+			w.WantDead()
+		}
 	}
 }

@@ -25,7 +25,7 @@ const (
 
 // awaited has the kinds of timers that each stage waits for.
 var awaited = [Released + 1][]timer.Kind{
-	deletingRecords: {timer.DropItems, timer.SweepJournal, timer.PurgeMaps, timer.DropActorStream, timer.PurgeClass, timer.Broadcast, timer.BuildIndex, timer.DropIndex},
+	deletingRecords: {timer.DropItems, timer.SweepJournal, timer.PurgeMaps, timer.DropActorStream, timer.PurgeClass, timer.StartExpiry, timer.Broadcast, timer.BuildIndex, timer.DropIndex},
 	deletingValues:  {timer.DropValue},
 	releasingBlobs:  {timer.DropChunkBlobs},
 	deletingBlobs:   {timer.DropBlob},

@@ -49,7 +49,7 @@ func Deliver(ctx *apply.Context, m *messages.Arrive) {
 		Taskparent: m.Taskparent, Flowparent: m.Flowparent, Hops: m.Hops, Trace: m.Trace, RunTags: m.RunTags,
 	}
 	if ctx.Partition.Level >= messages.Level080 {
-		a.Replaces = m.Replaces
+		a.Replaces, a.Written = m.Replaces, m.Written
 	}
 	k, ok := ctx.Socket(m.Socket)
 	switch {
@@ -110,7 +110,7 @@ func makeSingleCall(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
 // asEnqueue returns an Enqueue command with the run and parent of an arrival.
 func asEnqueue(a *messages.Arrival, id []byte, args *messages.Arguments) *messages.Enqueue {
 	return &messages.Enqueue{Id: id, Socket: a.Socket, Arguments: args, Owner: a.Owner, Priority: a.Priority,
-		Tracking: a.Tracking, Parent: a.Parent, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Trace: a.Trace, RunTags: a.RunTags}
+		Tracking: a.Tracking, Parent: a.Parent, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Trace: a.Trace, RunTags: a.RunTags, Written: a.Written}
 }
 
 // admit queues an arrival at the gate, and creates a call if it was the last missing input.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -41,9 +42,9 @@ func join(ctx *apply.Context, k *socket.Socket, last *messages.Arrival) bool {
 
 // makeCall creates a call from one arrival per input.
 func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, arrivals []*messages.Arrival) {
-	hops := uint32(0)
+	hops, written := uint32(0), ctx.Now
 	for _, a := range arrivals {
-		hops = max(hops, a.Hops)
+		hops, written = max(hops, a.Hops), min(written, lineage.ValueWritten(a))
 	}
 	latest := gate.Latest(inputs, arrivals)
 	id := messages.DeriveCallID(messages.CallIDFrom(latest.Id).String(), "gate", 0, ctx.Group)
@@ -55,6 +56,9 @@ func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, arrival
 	}
 	rec := calls.Accept(ctx, k, id, e, call.Size(args))
 	rec.Hops, rec.Plug = hops, latest.PlugName
+	if ctx.Partition.Level >= messages.Level080 {
+		rec.Written = written
+	}
 	for _, a := range arrivals {
 		if len(a.Parent) > 0 {
 			rec.Parents = append(rec.Parents, a.Parent)
@@ -64,6 +68,12 @@ func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, arrival
 		values.DropNames(ctx, gate.References(a)) // the call holds the references now
 		a.State, a.Joined, a.Ended, a.Expires, a.Value = messages.ArrivalState_ARRIVAL_CONSUMED, id.Bytes(), ctx.Now, 0, nil
 		gate.Save(ctx.Tx, a)
+	}
+	if f := mismatch(ctx, inputs, arrivals); f != nil {
+		rec.State = messages.CallState_QUEUED
+		ctx.Enter(k, rec.State, rec.Size)
+		calls.Fail(ctx, k, rec, f)
+		return
 	}
 	calls.Wait(ctx, k, rec)
 }

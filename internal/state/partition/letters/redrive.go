@@ -98,6 +98,9 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 	}
 	rec := calls.Accept(ctx, k, again, lineage.Rerun(l.Call.Call, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
 		Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Policy: l.Call.Policy}), size)
+	if edited {
+		rec.Written = 0
+	}
 	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
 	reruns.KeepTick(ctx, rec, l.Call)
 	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
@@ -156,7 +159,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 	retention.DropLetter(ctx, l.Letter)
 	gates.Deliver(ctx, &messages.Arrive{Id: again.Bytes(), Socket: a.Socket, Name: a.Name, Plug: a.Plug, PlugName: a.PlugName, Argument: a.Argument, Value: value,
 		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace, RunTags: a.RunTags,
-		Replaces: a.Replaces})
+		Replaces: a.Replaces, Written: valueWritten(ctx, l)})
 	state := messages.CallState_QUEUED
 	if calls.Misplaced(ctx, k) {
 		return apply.Enqueued(shard.Move(again, k.Home()), state, false), nil
@@ -165,6 +168,14 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 		state = ctx.StateOfArrival(fresh)
 	}
 	return apply.Enqueued(again, state, false), nil
+}
+
+// valueWritten returns the time for the retry of a message, or 0 if it counts as a new value.
+func valueWritten(ctx *apply.Context, l dead.Content) int64 {
+	if _, edited := dead.Edited(ctx.Tx, l.Letter); edited || ctx.Partition.Level < messages.Level080 {
+		return 0
+	}
+	return lineage.ValueWritten(l.Arrival)
 }
 
 // target returns the socket that receives a retried letter.

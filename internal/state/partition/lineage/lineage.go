@@ -3,6 +3,9 @@
 package lineage
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
 )
@@ -25,7 +28,28 @@ func Submitted(parent *messages.Call, changes []string, e *messages.Enqueue) *me
 func Rerun(old *messages.Call, e *messages.Enqueue) *messages.Enqueue {
 	e = Child(old, e)
 	e.Tags, e.RunTags, e.Replaces = old.Tags, old.RunTags, Replaced(old)
+	e.Written = Written(old)
 	return e
+}
+
+// Written returns when a call's arguments were written. They have the types of the code that served then.
+func Written(c *messages.Call) int64 { return cmp.Or(c.Written, c.Received) }
+
+// ValueWritten is like Written for a value at a gate.
+func ValueWritten(a *messages.Arrival) int64 { return cmp.Or(a.Written, a.Received) }
+
+// ResultSocket returns the ID of the socket whose RESULT plugs still lack the result of an ended workflow,
+// or "". That is the socket of the call that returned the workflow, or the workflow that it reruns.
+func ResultSocket(ended *messages.Call) string {
+	sockets := ended.Step.GetLoop().GetSockets()
+	last := len(sockets) - 1
+	switch {
+	case ended.State == messages.CallState_FINISHED:
+		return ""
+	case ended.Step.GetAnswers() && last >= 0 && !slices.Contains(sockets[:last], sockets[last]): // only the outermost call of a socket sends
+		return sockets[last]
+	}
+	return ended.PlugsOf
 }
 
 // Replaced returns the failed or cancelled call that the reruns and the plugs' messages of an ended call

@@ -31,6 +31,9 @@ func changeNamed(ctx *apply.Context, c *messages.ChangeSchedule) (*messages.Repl
 		return nil, messages.ForeignSchedule(op, subject)
 	}
 	s := changed(ctx.Now, old, c)
+	if c.GetSet() != nil {
+		dateArguments(ctx, k, old, s)
+	}
 	if proto.Equal(old, s) {
 		return ctx.Unchanged(ticked(&messages.Ticked{Schedule: old})), nil
 	}

@@ -129,7 +129,7 @@ func backfill(ctx *apply.Context, c *messages.Backfill) (*messages.Reply, *messa
 }
 
 func acceptTick(ctx *apply.Context, k *socket.Socket, id messages.CallID, name string, c *messages.TickCall, nominal int64, backfilled bool) {
-	e := &messages.Enqueue{Id: id.Bytes(), Socket: k.ID, Arguments: TickArguments(c, nominal), Owner: c.GetOwner()}
+	e := &messages.Enqueue{Id: id.Bytes(), Socket: k.ID, Arguments: TickArguments(c, nominal), Owner: c.GetOwner(), Written: written(ctx, k, name, c)}
 	if name != "" {
 		e.Tags = []string{messages.ScheduleTag + "=" + name}
 	}

@@ -23,6 +23,7 @@ var Commands = []apply.Command{apply.On(Fire), apply.On(changeNamed), apply.Alwa
 const (
 	opTick      = "tick"
 	overlapSkip = "skip"
+	missedSkip  = "skip"
 
 	reasonMissed = "missed during an outage or a pause"
 
@@ -42,6 +43,7 @@ func Change(ctx *apply.Context, k *socket.Socket, old *messages.Schedule) {
 		return
 	}
 	state := schedule.Load(ctx.Tx, k.Number)
+	dateData(ctx, k, state, old)
 	if !schedule.SameTimes(old, fresh) {
 		state.Since, state.Counted, state.CountedThrough = ctx.Now, 0, 0
 		schedule.Save(ctx.Tx, k.Number, state)
@@ -151,16 +153,41 @@ func leftOut(ctx *apply.Context, k *socket.Socket, state *messages.ScheduleState
 
 // tickHeldUp says why a tick has to be left out for now; "": it need not.
 func tickHeldUp(ctx *apply.Context, k *socket.Socket, state *messages.ScheduleState, size uint64) string {
-	if refusal := overload.CheckCapacity(ctx, k, 1, size); refusal != nil {
+	if refusal := overload.NeverFits(ctx, k, 1, size); refusal != nil {
 		return refusal.Reason
 	}
-	if queued, _ := k.Backlog(); k.Config.MaxLength <= 0 && queued+k.RelayedTicks >= maxTicksWaiting {
-		return storedtext.TooManyTicks.At(ctx.Partition.Level, queued+k.RelayedTicks)
+	if reason := backlogReason(ctx, k, size); reason != "" && !mayExceedBacklog(ctx, k, state) {
+		return reason
 	}
 	if k.Config.Schedule.Overlap != overlapSkip || state.Fired == 0 {
 		return ""
 	}
 	return overlap(ctx, TickID(k.ID, state.Fired, ctx.Group))
+}
+
+// backlogReason returns why a socket has no capacity for a tick, or "".
+func backlogReason(ctx *apply.Context, k *socket.Socket, size uint64) string {
+	if refusal := overload.MailboxFull(ctx, k, 1, size); refusal != nil {
+		return refusal.Reason
+	}
+	if queued, _ := k.Backlog(); k.Config.MaxLength <= 0 && queued+k.RelayedTicks >= maxTicksWaiting {
+		return storedtext.TooManyTicks.At(ctx.Partition.Level, queued+k.RelayedTicks)
+	}
+	return ""
+}
+
+// mayExceedBacklog reports whether a tick creates its call although the socket is full. One call must wait for
+// all ticks of a backlog, as one runs for those of an outage, unless the schedule skips missed ticks.
+func mayExceedBacklog(ctx *apply.Context, k *socket.Socket, state *messages.ScheduleState) bool {
+	if ctx.Partition.Level < messages.Level080 || k.Config.Schedule.Missed == missedSkip {
+		return false
+	}
+	place, ok := call.Find(ctx.Tx, TickID(k.ID, state.Fired, ctx.Group))
+	if !ok {
+		return true
+	}
+	previous := call.At(ctx.Tx, place)
+	return previous.State != messages.CallState_QUEUED || previous.Attempt > 0
 }
 
 // overlap returns the reason to skip a tick if the previous call has not completed, and "" otherwise.
@@ -173,7 +200,8 @@ func overlap(ctx *apply.Context, before messages.CallID) string {
 
 func callOfTick(ctx *apply.Context, k *socket.Socket, c *messages.FireSchedule, size uint64) *messages.Reply {
 	id := TickID(k.ID, c.Nominal, ctx.Group)
-	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Id: id.Bytes(), Socket: k.ID, Arguments: c.Arguments, Owner: k.Config.Schedule.Owner}, size)
+	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Id: id.Bytes(), Socket: k.ID, Arguments: c.Arguments, Owner: k.Config.Schedule.Owner,
+		Written: written(ctx, k, "", nil)}, size)
 	rec.Tick, rec.CatchUp = c.Nominal, c.CatchUp
 	rec.Events[0].Note = storedtext.Tick.At(ctx.Partition.Level, apply.TimeText(c.Nominal))
 	if c.CatchUp {

@@ -205,7 +205,7 @@ func TestGateKeepsTheTagsOnWhichItsInputsAgree(t *testing.T) {
 	if found := w.erasable("only=1"); len(found) != 1 || found[0].Ended {
 		t.Errorf("an erasure finds %v, want the waiting message", found)
 	}
-	w.sees(w.only(w.Do(tagged(ToGate("two", "two", "2"), "", "tenant=acme user=bob"))), "tenant=acme")
+	w.sees(w.only(w.Do(tagged(ToGate("two", "two", "2"), "", "region=eu tenant=acme"))), "tenant=acme")
 	w.finds("tenant=acme", 1, 0)
 }
 

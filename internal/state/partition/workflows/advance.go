@@ -93,10 +93,14 @@ func applyOutput(ctx *apply.Context, place uint64, out workflow.Out) {
 	for _, w := range out.Waits {
 		deliverEarly(ctx, place, w)
 	}
-	if len(out.Begin)+len(out.Stop) == 0 && out.End == nil {
+	if len(out.Steer)+len(out.Begin)+len(out.Stop) == 0 && out.End == nil {
 		return
 	}
 	home := load(ctx, place)
+	for _, s := range out.Steer {
+		to := partitionOf(ctx, workflow.PartOf(ctx.Tx, place, s.Part))
+		SteerStep(ctx, messages.StepID(home.ID(), s.Part, s.Member, to), out.Paused)
+	}
 	for _, b := range out.Begin {
 		begin(ctx, home, b)
 	}

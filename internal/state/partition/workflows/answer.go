@@ -40,6 +40,9 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 	default:
 		child := acceptAnswer(ctx, rec, m, nil, &messages.Step{Loop: loopOf(ctx, rec), Trail: trail})
 		reuseRound(ctx, rec, child, m.GetCall().GetArguments())
+		if rec.PausedByParent {
+			setPaused(ctx, load(ctx, child.Seq), true, withParent)
+		}
 		start(ctx, child, inputOf(m.GetCall()))
 	}
 }

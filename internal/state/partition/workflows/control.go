@@ -24,20 +24,30 @@ func Steer(ctx *apply.Context, place call.Place, m *messages.Steer) (*messages.R
 	if m.Upgrade && ctx.Partition.Level >= messages.LevelDurable {
 		return nil, messages.Errorf(messages.Invalid, "upgrade", "workflow "+rec.ID().String(), "this workflow cannot be switched to new code; only workflows written as @durable functions can")
 	}
-	if stateindex.Of(rec.State) != stateindex.Open || workflow.Paused(ctx.Tx, rec.Seq) == m.Pause {
+	if stateindex.Of(rec.State) != stateindex.Open {
 		return ctx.Unchanged(calls.CallReply(rec.Call)), nil
 	}
+	wasFollowing := stopFollowingParent(ctx, rec)
+	if workflow.Paused(ctx.Tx, rec.Seq) != m.Pause {
+		setPaused(ctx, rec, m.Pause, By(m.By))
+	} else if !wasFollowing {
+		return ctx.Unchanged(calls.CallReply(rec.Call)), nil
+	}
+	return calls.CallReply(rec.Call), nil
+}
+
+// setPaused pauses or resumes an open top-level workflow.
+func setPaused(ctx *apply.Context, rec *call.Record, pause bool, note string) {
 	event, do := call.Resumed, func(e *workflow.Engine) workflow.Out {
 		defer scheduleContinue(ctx, rec.Seq)
 		return e.Resume()
 	}
-	if m.Pause {
+	if pause {
 		event, do = call.Paused, (*workflow.Engine).Pause
 	}
-	rec.Note(ctx.Now, event, By(m.By))
+	rec.Note(ctx.Now, event, note)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	ctx.QueueWorkflowEvent(rec.Seq, do)
-	return calls.CallReply(rec.Call), nil
 }
 
 // Answer answers an event that a workflow waits for, or stores the answer until it does.

@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -53,6 +55,7 @@ func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *mes
 	workflow.StoreTree(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, m.Parts, m.OnError, pinnedBy(ctx, m))
 	if old != 0 {
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old, m.Rerun)
+		inheritPlugs(ctx, rec, call.At(ctx.Tx, call.Place{Seq: old}))
 		RunsAgain(ctx, m.Rerun.Of, rec.Id)
 	}
 	start(ctx, rec, inputOf(c))
@@ -87,7 +90,8 @@ func before(ctx *apply.Context, m *messages.StartWorkflow) (uint64, *messages.Er
 	if refusal := checkNotRerun(ctx, m, workflow.Load(ctx.Tx, place.Seq)); refusal != nil {
 		return 0, refusal
 	}
-	return place.Seq, checkResultsKept(ctx, m, call.At(ctx.Tx, place))
+	rec := call.At(ctx.Tx, place)
+	return place.Seq, cmp.Or(checkPlugs(ctx, m, rec), checkResultsKept(ctx, m, rec))
 }
 
 // checkResultsKept rejects a rerun that needs results that were dropped. It checks only this partition; a step
@@ -146,6 +150,7 @@ func Again(ctx *apply.Context, old *call.Record, c *messages.Enqueue, whole bool
 	if !whole {
 		workflow.Takes(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq, old.Seq, &messages.Rerun{Of: old.Id})
 	}
+	inheritPlugs(ctx, rec, old)
 	RunsAgain(ctx, old.Id, rec.Id)
 	start(ctx, rec, inputOf(c))
 	return true

@@ -72,6 +72,13 @@ def send(scheduler: Scheduler, sender: LocalCall, request: Json, children: Mappi
         scheduler.fail(ask or new_ask(scheduler, sender), {"type": "undeliverable", "message": str(error)})
 
 
+def bury_discarded(scheduler: Scheduler, call: LocalCall, discarded: Iterable[Json]) -> None:
+    """Creates a dead letter for each answer whose value did not fit. An ask fails instead."""
+    for each in discarded:
+        if "ask" not in (received := call.received[each["input"] - 1]):
+            scheduler.fail(new_ask(scheduler, call), {"type": "undeliverable", "message": f"the function discarded an answer to {received['event']}: {each['reason']}"})
+
+
 def reply(scheduler: Scheduler, call: LocalCall, replies: Iterable[Json]) -> None:
     for each in replies:
         if (ask := call.asks.pop(each["ask"], None)) is not None and ask.outcome is None:

@@ -77,6 +77,7 @@ def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
     for request in changes.get("requests", ()):
         _request(scheduler, call, request)
     _answers.reply(scheduler, call, changes.get("replies", ()))
+    _answers.bury_discarded(scheduler, call, changes.get("discarded", ()))
     scheduler.set_timer(call, changes.get("deadline", 0))
     if ending.state != "suspended":
         _end_round(scheduler, call, ending, changes)

@@ -71,6 +71,8 @@ const (
 	FailAsks     Kind = 54 // the asks to an ended call continue to fail; target: its position
 	Broadcast    Kind = 55 // answers to a socket continue to be delivered; target: its number
 
+	StartExpiry Kind = 39 // a new expiry continues to be applied to a class; target: its scope, and a slash and after which actor
+
 	DropSchedules Kind = 44 // a deleted socket's named schedules continue to be deleted; target: its number, value: from which name
 
 	PurgeMaps       Kind = 41 // a deleted actor's entries continue to be deleted; target: their generation, value: from which store key

@@ -176,7 +176,7 @@ func (e *Engine) waits() bool {
 
 // Waits reports whether Continue has work to do for the workflow at a position.
 func Waits(view kv.View, place uint64) bool {
-	return has(view, clearing, place) || (has(view, hungries, place) || has(view, held, place)) && !Paused(view, place)
+	return Load(view, place).SteerFrom != nil || has(view, clearing, place) || (has(view, hungries, place) || has(view, held, place)) && !Paused(view, place)
 }
 
 // TreeInUse reports whether the workflow at a place, or a member of one of its maps, still has steps

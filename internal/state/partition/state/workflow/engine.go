@@ -56,6 +56,9 @@ type Out struct {
 	Wake   []uint64 // positions of resumed workflows that need Continue
 
 	Waits []NewWait
+
+	Steer  []Step // running steps that must learn whether the workflow is paused
+	Paused bool   // with Steer
 }
 
 // NewWait is a part that has started to wait for an event.
@@ -177,6 +180,7 @@ func (e *Engine) Force() Out {
 // Continue resumes the work of a command that spent its budget.
 func (e *Engine) Continue() Out {
 	e.clearMore()
+	e.steerMore()
 	if !e.state.Over && e.paused() { // paused again before it could continue
 		e.markPendingOnResume()
 		return e.save()
@@ -206,7 +210,7 @@ func (e *Engine) run(m move) Out {
 }
 
 func (e *Engine) save() Out {
-	e.out.More, e.out.Force = e.out.More || e.waits(), e.state.Forced
+	e.out.More, e.out.Force = e.out.More || e.state.SteerFrom != nil || e.waits(), e.state.Forced
 	put(e.tx, stateKey(e.place), e.state)
 	return e.out
 }
@@ -221,7 +225,7 @@ func (e *Engine) over() {
 	if e.state.Over {
 		codec.Fail("workflow %d ended twice", e.place)
 	}
-	e.state.Over, e.next, e.fills = true, nil, nil
+	e.state.Over, e.state.SteerFrom, e.next, e.fills = true, nil, nil, nil
 	e.unpin()
 	if e.state.Step != 0 {
 		e.stops(Step{Part: e.state.Step - 1})

@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"bytes"
+
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
@@ -14,7 +16,7 @@ func (e *Engine) Pause() Out {
 	if e.state.Paused == 0 && !plant.On(plant.PauseForgotten) {
 		e.state.Paused = e.now
 	}
-	return e.save()
+	return e.SteerSteps()
 }
 
 // Resume resumes the workflow.
@@ -26,7 +28,49 @@ func (e *Engine) Resume() Out {
 			e.out.Wake = append(e.out.Wake, placeIn(k[len(resting)+8:]))
 		})
 	}
+	return e.SteerSteps()
+}
+
+// SteerSteps starts to notify the running steps of a pause or a resume, because each can have a workflow of its own.
+func (e *Engine) SteerSteps() Out {
+	if e.Level < messages.Level080 || e.state.Over {
+		return e.save()
+	}
+	if e.state.Step != 0 {
+		e.steer(Step{Part: e.state.Step - 1})
+	}
+	if has(e.tx, members, e.place) {
+		e.state.SteerFrom = key(members, e.place)
+		e.steerMore()
+	}
 	return e.save()
+}
+
+// steerMore notifies as many members of lists as the budget allows.
+func (e *Engine) steerMore() {
+	from := e.state.SteerFrom
+	if from == nil {
+		return
+	}
+	e.state.SteerFrom = nil
+	count, size := 0, 0
+	for k, value := range e.tx.Scan(from, key(members, e.place+1)) {
+		if *e.budget <= 0 || count == e.MaxDeletes || size > Work*stepBytes {
+			e.state.SteerFrom = bytes.Clone(k)
+			return
+		}
+		count, size = count+1, size+len(value)
+		if c := readCell(value); c.kind == runs {
+			e.steer(e.step(numberIn(k, members), memberIn(k), c))
+			*e.budget--
+		}
+	}
+}
+
+func (e *Engine) steer(s Step) {
+	if _, isHeld := e.tx.Get(heldKey(e.place, s)); !isHeld {
+		e.out.Steer, e.out.Paused = append(e.out.Steer, s), e.paused()
+	}
 }
 
 // sent returns the state of the top-level workflow: this one, or the one whose map it belongs to.
