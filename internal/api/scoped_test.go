@@ -303,7 +303,7 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 	s.expect(401, "Authorization header", "", "GET ?token="+token, "")
 	s.expect(401, "Authorization header", "", "POST /say?token="+token, "")
 	s.expect(401, "Authorization header", "", "POST /say?token="+watcher, "")
-	s.expect(400, "offset", watcher, "GET", "", "Last-Event-ID", "x")
+	s.expect(404, "offset", watcher, "GET", "", "Last-Event-ID", "x")
 	s.expect(204, "", "", "OPTIONS /say", "")
 	for _, method := range []string{"clear", "missing", "Room.say", "say/x"} {
 		s.expect(403, "does not allow", token, "POST /"+method, "")
@@ -311,7 +311,7 @@ func TestScopedRequestsAreChecked(t *testing.T) {
 	s.expect(403, "does not allow", watcher, "POST /say", "")
 	s.expect(403, "does not allow", s.scoped(tokenOf("admin"), strings.Replace(adaInLobby, "true", "false", 1)), "GET", "")
 	s.expect(400, "actor_id", token, "POST /say?actor_id=kitchen", "")
-	s.expect(400, "offset", token, "GET ?offset=x", "")
+	s.expect(400, "offset", s.scoped(tokenOf("right"), strings.Replace(watchesLobby, "{", `{"history": true,`, 1)), "GET ?offset=x", "")
 	s.expect(400, "files", token, "POST /say", "1", "Content-Type", "multipart/form-data; boundary=b")
 	for body, text := range map[string]string{
 		`{"actor\u005fid": "kitchen"}`: "actor_id", "value=1": "must be JSON", "\"\xff\"": "must be JSON",
@@ -395,11 +395,20 @@ func TestScopedStreamsResume(t *testing.T) {
 	start := s.watch("", watcher)("id: ")
 	s.expect(200, "", s.scoped(tokenOf("right"), strings.Replace(adaInLobby, "lobby", "hall", 1)), "POST /say", "")
 	s.expect(200, "", s.scoped(tokenOf("right"), adaInLobby), "POST /say", "")
-	for _, offset := range []string{start, "0"} {
-		if got := s.watch("", watcher+"&offset="+offset)("data: "); got != `"lobby/ada"` {
-			t.Errorf("from %q: %s", offset, got)
+	watcherWith := func(fields string) string {
+		return s.scoped(tokenOf("right"), strings.Replace(watchesLobby, "{", "{"+fields, 1))
+	}
+	renewed, withHistory := watcherWith(""), watcherWith(`"history": true,`)
+	for _, query := range []string{watcher + "&offset=" + start, "?token=" + renewed + "&offset=" + start, "?token=" + withHistory + "&offset=" + start, "?token=" + withHistory + "&offset=0"} {
+		if got := s.watch("", query)("data: "); got != `"lobby/ada"` {
+			t.Errorf("with %q: %s", query, got)
 		}
 	}
+	unsigned, signature, _ := strings.Cut(start, "~")
+	for _, offset := range []string{"0", unsigned, "0~" + signature} {
+		s.expect(404, "history", renewed, "GET ?offset="+offset, "")
+	}
+	s.expect(404, "history", watcherWith(`"subject": "newcomer",`), "GET ?offset="+start, "")
 
 	token := s.scoped(tokenOf("owner"), `{"call": "`+member(s.answers(tokenOf("owner"), "Tasks/Run", emitOne, 200, ""), "id")+`"}`)
 	rest := "event: item\nid: 2\ndata: 2\n\nevent: progress\ndata: " + `{"done":2,"total":2,"message":"done"}` + "\n\nevent: result\nid: end\ndata: \"/\"\n\n"

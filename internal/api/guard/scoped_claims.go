@@ -26,6 +26,7 @@ type Scope struct {
 	Actor     string            `json:"a,omitempty"`
 	Methods   map[string]string `json:"m,omitempty"` // socket IDs by method name
 	Watch     bool              `json:"w,omitempty"`
+	NoHistory bool              `json:"nh,omitempty"` // a watch resumes only from an offset that its subject has received
 
 	Subject string `json:"sub,omitempty"`
 	Creator string `json:"by"` // the name of the account that created the token

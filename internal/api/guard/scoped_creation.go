@@ -53,6 +53,8 @@ func checkScopeRequest(m *messages.CreateScopedTokenRequest) error {
 		return invalidScope("the subject contains a control character")
 	case m.Call != "" && (m.Class != "" || m.ActorId != "" || len(m.Methods) > 0 || m.Watch):
 		return invalidScope("a token for a call cannot have an actor, methods or watch")
+	case m.History && !m.Watch:
+		return invalidScope("history needs watch")
 	case m.Call != "":
 		return nil
 	case m.Class == "" || m.ActorId == "":
@@ -122,6 +124,7 @@ func (g *Guard) recordCreator(ctx context.Context, who *identity, c *claims) err
 func (g *Guard) resolveActor(ctx context.Context, who *identity, m *messages.CreateScopedTokenRequest, scope *Scope) error {
 	scope.Methods = map[string]string{}
 	if err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		scope.NoHistory = m.Watch && !m.History && model.FeatureLevel(view) >= messages.Level080 // older nodes cannot read signed offsets
 		if processor, class := classes.FindClass(view, m.Class); processor != nil {
 			scope.Processor, scope.Class = processor.Id, class
 			for _, method := range m.Methods {

@@ -33,6 +33,7 @@ var (
 	errOffset    = &refusal{http.StatusBadRequest, "invalid_argument", "the offset is invalid"}
 	errTooLarge  = &refusal{http.StatusRequestEntityTooLarge, "invalid_argument", "the body is larger than 64 KiB"}
 	errGone      = &refusal{http.StatusNotFound, "not_found", "the requested data is no longer stored"}
+	errHistory   = &refusal{http.StatusNotFound, "not_found", "the token cannot read from this offset; watch without an offset, or create the token with history"}
 	errConflict  = &refusal{http.StatusConflict, "already_exists", "the idempotency key was used with other arguments, or the method does not accept calls"}
 
 	errRate        = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many requests (limit 20 a second)"}

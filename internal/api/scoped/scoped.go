@@ -121,7 +121,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, events *stream) 
 	case r.URL.Query().Has(messages.ActorIDArgument):
 		return errActorID
 	case r.Method == http.MethodGet && r.URL.Path == guard.ScopedPath:
-		return holder.Serve(r.Context(), "", func(ctx context.Context) error { return s.follow(events, r.WithContext(ctx), &holder.Scope, quota) })
+		return holder.Serve(r.Context(), "", func(ctx context.Context) error { return s.follow(events, r.WithContext(ctx), holder, quota) })
 	case r.Method == http.MethodPost && ok && method != "":
 		return holder.Serve(r.Context(), method, func(ctx context.Context) error { return s.call(w, r.WithContext(ctx), holder, method, quota) })
 	}

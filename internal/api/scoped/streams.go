@@ -60,8 +60,8 @@ func (s *stream) fail(r *refusal) {
 	s.flush()
 }
 
-// follow serves the events of the scope's actor or call.
-func (s *Service) follow(events *stream, r *http.Request, scope *guard.Scope, quota *quota) (err error) {
+// follow serves the events of the holder's actor or call.
+func (s *Service) follow(events *stream, r *http.Request, holder *guard.Holder, quota *quota) (err error) {
 	if !s.enter(r.Context(), quota, "") {
 		return errConcurrency
 	}
@@ -69,10 +69,10 @@ func (s *Service) follow(events *stream, r *http.Request, scope *guard.Scope, qu
 	switch offset := cmp.Or(r.Header.Get(lastEventHeader), r.URL.Query().Get("offset")); {
 	case offset == finalEventID: // this status stops EventSource from reconnecting
 		events.w.WriteHeader(http.StatusNoContent)
-	case scope.Call != "":
-		err = s.followCall(r.Context(), events, scope.Call, offset)
+	case holder.Call != "":
+		err = s.followCall(r.Context(), events, holder.Call, offset)
 	default:
-		err = s.watchActor(r.Context(), events, scope, offset)
+		err = s.watchActor(r.Context(), events, holder, offset)
 	}
 	if errors.Is(err, messages.Invalid) {
 		return errOffset
@@ -81,18 +81,22 @@ func (s *Service) follow(events *stream, r *http.Request, scope *guard.Scope, qu
 }
 
 // watchActor sends an actor's notifications. Its first event always has an ID to resume from.
-func (s *Service) watchActor(ctx context.Context, events *stream, scope *guard.Scope, offset string) error {
-	m := &messages.WatchActorRequest{Class: scope.Processor + "." + scope.Class, ActorId: scope.Actor, Offset: offset, Timeout: 1}
+func (s *Service) watchActor(ctx context.Context, events *stream, holder *guard.Holder, offset string) error {
+	offset, ok := holder.VerifyOffset(offset)
+	if !ok {
+		return errHistory
+	}
+	m := &messages.WatchActorRequest{Class: holder.Processor + "." + holder.Class, ActorId: holder.Actor, Offset: offset, Timeout: 1}
 	for {
 		page, err := s.backend.Watch.call(ctx, m)
 		if err != nil {
 			return err
 		}
 		for _, n := range page.Notifications {
-			events.add("", n.Offset, n.Value)
+			events.add("", holder.SignOffset(n.Offset), n.Value)
 		}
 		if len(page.Notifications) == 0 {
-			events.add("", page.NextOffset, "")
+			events.add("", holder.SignOffset(page.NextOffset), "")
 		}
 		if !events.flush() {
 			return nil

@@ -84,7 +84,7 @@ func TestStreamsSendChangesAndHeartbeatsUntilTheClientLeaves(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				client := &timedClient{ResponseWriter: httptest.NewRecorder(), began: time.Now(), limit: limit}
 				s, q := New(nil, timedBackend(client.began), nil), &quota{uses: map[string]use{}}
-				err := s.follow(&stream{w: client}, httptest.NewRequest(http.MethodGet, "/", nil), &guard.Scope{Call: call}, q)
+				err := s.follow(&stream{w: client}, httptest.NewRequest(http.MethodGet, "/", nil), &guard.Holder{Scope: guard.Scope{Call: call}}, q)
 				if got, want := strings.Join(client.writes, "\n"), strings.Join(all[:limit], "\n"); err != nil || got != want || len(q.uses) > 0 {
 					t.Errorf("got %v, the uses %v, and\n%s\nwant\n%s", err, q.uses, got, want)
 				}

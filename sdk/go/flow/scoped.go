@@ -11,6 +11,7 @@ type Scope struct {
 	Actor   string   // the actor's ID
 	Methods []string // the last parts of the methods that the holder can call
 	Watch   bool     // whether the holder can read the actor's notifications
+	History bool     // with Watch, whether it can also read those from before its first watch
 
 	Call CallID // instead of an actor, a call whose progress, items and result the holder can read
 
@@ -26,8 +27,11 @@ func (c *Client) ScopedToken(ctx context.Context, s Scope) (string, error) {
 	if s.Expire != 0 && lifetime == 0 { // 0 would select the default
 		lifetime = 1
 	}
-	err := c.post(ctx, "Access/CreateScopedToken", object{"class": s.Class, "actorId": s.Actor, "methods": s.Methods, "watch": s.Watch,
-		"call": s.Call, "subject": s.Subject, "lifetime": lifetime}, &created)
+	request := object{"class": s.Class, "actorId": s.Actor, "methods": s.Methods, "watch": s.Watch, "call": s.Call, "subject": s.Subject, "lifetime": lifetime}
+	if s.History { // a node of 0.7.0 does not know the field
+		request["history"] = true
+	}
+	err := c.post(ctx, "Access/CreateScopedToken", request, &created)
 	return created.Token, err
 }
 

@@ -18,11 +18,12 @@ if TYPE_CHECKING:
 _METHOD = "Access/CreateScopedToken"
 
 
-def scoped_token(target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (), watch: bool = False, subject: str = "", expire: float | str | timedelta = "15m") -> str:
+def scoped_token(target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (), watch: bool = False, history: bool = False, subject: str = "", expire: float | str | timedelta = "15m") -> str:
     """Returns a [scoped token](../guides/scoped-tokens.md), with which an end user can reach one actor or follow one call.
 
-    For an actor, the token allows the named `methods`, and with `watch` its notifications. The methods read `subject`
-    from `this_call()`. `expire` can be at most one day.
+    For an actor, the token allows the named `methods`, and with `watch` its notifications. With `history`, that includes
+    those from before the holder's first watch. The methods read `subject` from `this_call()`.
+    `expire` can be at most one day.
     """
     if (running := _scope.current.get()) is not None and running.durable:
         raise Refused("a @durable function cannot create a scoped token; create it in a step")
@@ -34,6 +35,8 @@ def scoped_token(target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (
     if not (lifetime := milliseconds(expire, "expire")):
         raise Refused("expire must be greater than 0")
     request = {"methods": names, "watch": watch, "subject": subject, "lifetime": lifetime}
+    if history:  # a node of 0.7.0 does not know the field
+        request["history"] = True
     if isinstance(target, Actor):
         return str(_client.current().ask(_METHOD, {**request, "methods": [*map(target._stored, names)], "class": target._name, "actorId": str(target._id)})["token"])
     if isinstance(target, Result):

@@ -29,6 +29,7 @@ func addScopeFlags(flags *pflag.FlagSet) *scopeFlags {
 	flags.StringVar(&s.actor, "actor", "", "create a scoped token for this actor, as CLASS/ID")
 	flags.StringSliceVar(&s.request.Methods, "methods", nil, "with --actor, comma-separated methods that the token can call")
 	flags.BoolVar(&s.request.Watch, "watch", false, "with --actor, let the token read the actor's notifications")
+	flags.BoolVar(&s.request.History, "history", false, "with --watch, let the token also read earlier notifications")
 	flags.StringVar(&s.request.Call, "call", "", "create a scoped token for this call's progress, items and result")
 	flags.StringVar(&s.request.Subject, "subject", "", "ID of the end user who gets the scoped token (required with --methods)")
 	return s
@@ -36,7 +37,7 @@ func addScopeFlags(flags *pflag.FlagSet) *scopeFlags {
 
 // given reports whether any of the flags is present. An empty value must not result in an unscoped token.
 func (s *scopeFlags) given() bool {
-	return slices.ContainsFunc([]string{"actor", "methods", "watch", "call", "subject"}, s.flags.Changed)
+	return slices.ContainsFunc([]string{"actor", "methods", "watch", "history", "call", "subject"}, s.flags.Changed)
 }
 
 func addScopedToken(c *cli.CLI, cmd *cobra.Command, s *scopeFlags, life time.Duration) (err error) {

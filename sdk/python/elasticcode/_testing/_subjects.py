@@ -38,6 +38,8 @@ def create_token(request: Mapping[str, Any], functions: Mapping[str, object]) ->
         raise Refused(f"the subject is too long: {size} bytes (limit {_MAX_SUBJECT})")
     if "call" in request and (methods or request["watch"]):
         raise Refused("a token for a call cannot have an actor, methods or watch")
+    if request.get("history") and not request["watch"]:
+        raise Refused("history needs watch")
     if "call" not in request and not methods and not request["watch"]:
         raise Refused("the token would allow nothing; specify methods, watch or both")
     if methods and not size:
