@@ -7,6 +7,7 @@ const { registry } = require('elasticcode/lib/registry.cjs');
 const { Layout, isMarker } = require('elasticcode/lib/stored_names.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
 const { Detached } = require('./detached.cjs');
+const { rulesOf } = require('./editions.cjs');
 const { classOf, mode, reportLoss, warn } = require('./inspection.cjs');
 const { Merger, define, isEqual, isPlain } = require('./merger.cjs');
 const { isObject, moduleObjects, privateObjects, reachable } = require('./owners.cjs');
@@ -89,7 +90,7 @@ class Activation {
     this.atDeletion = {};
     /** The module's objects that a private property also refers to. @type {WeakSet<object> | undefined} */
     this.owned = undefined;
-    this.detached = new Detached(this.actor.name, Number(runner.hello.variables?.FLOW_EDITION) >= 3, (value) => this.json(value));
+    this.detached = new Detached(this.actor.name, rulesOf(runner.hello).refusesLinkedChanges, (value) => this.json(value));
     /** The JSON of the parts that are not stored, when the method began. @type {string[]} */
     this.unstored = [];
     if (mode.isStrict) this.checkRepeats(this.values()); // the load would separate them

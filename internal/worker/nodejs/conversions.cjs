@@ -2,6 +2,7 @@
 // Warns about the values that JSON converts. The conversions are documented, so they are not errors.
 
 const { conversions } = require('elasticcode/lib/values.cjs');
+const { rulesOf } = require('./editions.cjs');
 
 const MAX_WARNINGS = 1000;
 const UNCHECKED = ['', 'a key', 'the workflow', 'the progress data']; // a value without a name is only being compared
@@ -21,12 +22,12 @@ function warnOnce(key, message) {
  * @param {import('./runner.cjs').AnyRunner} runner
  */
 function reportConversions(runner) {
-  const edition = Number(runner.hello.variables?.FLOW_EDITION ?? 0);
+  const { reportsAllConversions } = rulesOf(runner.hello);
   conversions.report = (what, key, problem) => {
     const call = runner.running();
     if (!call || call.origin.execution?.replaying) return; // no log would show it
     const isStored = what === 'state' || what === 'checkpoint' || what.startsWith('this.');
-    if ((!isStored && edition < 3) || UNCHECKED.includes(what) || (call.origin.step && what === 'result')) return; // checkStepResult covers steps
+    if ((!isStored && !reportsAllConversions) || UNCHECKED.includes(what) || (call.origin.step && what === 'result')) return; // checkStepResult covers steps
     warnOnce(`${call.name} ${what.split('[')[0]} ${problem}`, `${what}${key === '' ? '' : `, at ${JSON.stringify(key)},`} ${problem}`);
   };
 }

@@ -4,6 +4,7 @@
 const { marked } = require('elasticcode/lib/arrays.cjs');
 const { Directory, File } = require('elasticcode/lib/files.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
+const { rulesOf } = require('./editions.cjs');
 
 /** The names of the steps that have had their warning. @type {Set<string>} */
 const warned = new Set();
@@ -27,9 +28,9 @@ function changedPart(value, path, seen) {
 }
 
 /** Refuses such a result from edition 3 on. Earlier editions get one warning in flowcli dev. @param {unknown} value @param {string} step @param {import('./runner.cjs').Hello} hello */
-function checkStepResult(value, step, { variables, checked }) {
-  const refuses = Number(variables?.FLOW_EDITION) >= 3;
-  const part = refuses || (checked && !warned.has(step)) ? changedPart(value, 'result', new Set()) : '';
+function checkStepResult(value, step, hello) {
+  const refuses = rulesOf(hello).refusesChangedSteps;
+  const part = refuses || (hello.checked && !warned.has(step)) ? changedPart(value, 'result', new Set()) : '';
   if (!part) return;
   const message = `${part}; return plain JSON, or restore the value with the option returns, as in { returns: (text) => new Date(text) }`;
   if (refuses) throw new BadResult(message);

@@ -155,7 +155,7 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
             with suppress(TypeError):  # a built-in class is immutable
                 type.__setattr__(function, "__misplaced_task__", True)  # see _durable._mistakes
         if convert:
-            from ._values._edition1 import converting  # slow to import
+            from ._old_editions._conversion import converting  # slow to import
 
             function = converting(function)
         if _worker.is_present() and _edition.own() >= 3:

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, Literal, TypeVar, over
 
 from . import _hints, _sending, _worker
 from ._background import _mux, _outbox
-from ._calls import _children, _dispatch, _reads, _tables, _transactions
+from ._calls import _children, _dispatch, _reads, _transactions
+from ._old_editions import _tables
 from ._results import _answers, _matches
 from ._results._declared import Declared
 from ._results._events import Event, name_of, outgoing

@@ -13,7 +13,7 @@ from unittest import mock
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from elasticcode import Socket, task, testing  # noqa: E402
-from elasticcode._values._edition1 import convert  # noqa: E402
+from elasticcode._old_editions._conversion import convert  # noqa: E402
 
 
 class Size(Enum):

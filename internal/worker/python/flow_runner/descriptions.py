@@ -7,6 +7,7 @@ import json
 import re
 
 from .bundled import _worker
+from .bundled._old_editions._hints import IGNORED_ANNOTATION
 from .bundled._values import _edition
 from .bundled._values._introspection import signature_of
 
@@ -20,14 +21,13 @@ UNCONVERTED = set(
     class None NoneType Any object bool int float str list List Sequence Iterable dict Dict Mapping Optional Union bytes Blob File Directory _empty
 """.split()
 )
-HINT = "arrives as plain JSON, because edition 1 ignores its annotation; to convert it, set edition = 3 under [tool.elasticcode] in pyproject.toml"
 
 
 def describe(manifest: dict[str, list[Any]], entry: dict[str, Any], function: Callable[..., Any], actor: type | None = None) -> None:
     """Like describe_types, but in edition 1 it adds one hint about ignored annotations."""
     describe_types(manifest, entry, function, actor)
-    if _edition.own() < 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(HINT) for warning in manifest["warnings"]):
-        manifest["warnings"].append(f"argument {name} of {entry['name']} {HINT}")
+    if _edition.own() < 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(IGNORED_ANNOTATION) for warning in manifest["warnings"]):
+        manifest["warnings"].append(f"argument {name} of {entry['name']} {IGNORED_ANNOTATION}")
 
 
 def describe_types(manifest: dict[str, list[Any]], entry: dict[str, Any], function: Callable[..., Any], actor: type | None = None) -> None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import inspect
 
-from .bundled._values import _edition, _strings
+from .bundled._old_editions import _hints, _strings
+from .bundled._values import _edition
 from .bundled._values._introspection import signature_of
 
 TYPE_CHECKING = False
@@ -64,20 +65,8 @@ class Function:
             vars(error)["_flow_misfit"] = "arguments"
 
     def explain_dict(self, error: AttributeError) -> None:
-        """Adds a hint about conversion when a function used a dict as its annotated model."""
-        import typing
-
-        def is_model(hint: Any) -> bool:
-            return hasattr(hint, "__dataclass_fields__") or hasattr(hint, "parse_obj") or any(map(is_model, typing.get_args(hint)))
-
-        try:
-            if not str(error).startswith("'dict' object has no attribute") or self.types is not None or hasattr(self.function, "__wrapped__"):
-                return
-            names = [name for name, hint in typing.get_type_hints(self.function).items() if name != "return" and is_model(hint)]
-        except Exception:  # an annotation names what only type checkers import
-            return
-        if names:
-            error.args = (f"{error}; argument {names[0]} arrives as plain JSON; use elasticcode's @task(convert=True) to convert it to its annotated type",)
+        if self.types is None:
+            _hints.explain_dict(self.function, error)
 
 
 def is_coroutine(value: Any) -> bool:

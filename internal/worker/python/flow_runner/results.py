@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-import sys
 
 import flow_runner
 
+from .bundled._old_editions._hints import note_listed
 from .bundled._values import _edition
 from .bundled._values._rejection import Rejected as BadResult
-from .bundled._values._tags import float_tag, is_a
+from .bundled._values._tags import float_tag
 from .bundled._values._writer import SURE, Unwritable, Writer, reusable_encoder
 
 TYPE_CHECKING = False
@@ -17,8 +17,6 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 OUTPUTS = ("result", "plugs", "output")  # of a function; state, checkpoints and items go through a Draft
-LARGE = 1 << 20  # bytes of an array or table from which JSON is noticeably slow
-HINTS: set[str] = set()  # that this worker has printed
 KEY_TYPES = frozenset((str,))
 encode_flat = reusable_encoder(ensure_ascii=False)
 
@@ -123,19 +121,5 @@ class ResultWriter(Writer):
         return self.blobs.tag(value)
 
     def listed(self, value: Any) -> None:
-        """Prints a hint if JSON drops a table's index or is slow. A worker prints each hint once."""
-        if self.what not in OUTPUTS:
-            return
-        index = None if is_a(value, "numpy.ndarray") else value.index
-        if index is not None and len(index) and (index.dtype.kind != "i" or index.name is not None):
-            problem = "drops its index"
-        elif (value.nbytes if index is None else 8 * value.size) > LARGE:
-            problem = "is slow for data of this size"
-        else:
-            return
-        if problem not in HINTS:
-            HINTS.add(problem)
-            print(
-                f"hint: {self.what + self.where()} ({type(value).__name__}) was converted to JSON, which {problem}; to send it in binary form, use @task(binary=True) or blob()",
-                file=sys.stderr,
-            )
+        if self.what in OUTPUTS:
+            note_listed(self.what + self.where(), value)

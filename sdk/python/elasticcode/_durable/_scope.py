@@ -1,8 +1,8 @@
 """Connects this package to the worker, or to testing.local, that runs the current function.
 
-Workers load their own copy of _worker, _values and _durable, whichever version of the package a repository installs. The
-modules that they load import nothing else from the package, and must run on Python 3.8. To read a blob that the node
-has not fetched, workers also load their copy of _transport._transfer.
+Workers load their own copy of _worker, _values, _durable and parts of _old_editions, whichever version of the package a
+repository installs. The modules that they load import nothing else from the package, and must run on Python 3.8.
+To read a blob that the node has not fetched, workers also load their copy of _transport._transfer.
 """
 
 from __future__ import annotations

@@ -40,7 +40,7 @@ class Declared:
 
     @functools.cached_property
     def _lenient(self) -> Callable[[Any], Any]:
-        from .._values._edition1 import result_converter  # slow to import
+        from .._old_editions._conversion import result_converter  # slow to import
 
         return self._is_task and result_converter(self._function) or (lambda value: value)
 

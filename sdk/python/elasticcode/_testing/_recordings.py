@@ -22,8 +22,9 @@ from .._durable._replay import VERSION, Execution, Program
 from .._durable._side_effects import Guard
 from .._durable._transaction import Activation, Transaction, check_result
 from .._durable._turn_loop import Stall
+from .._old_editions import _strings
 from .._transport import _client, _encoding, _uploads
-from .._values import _codec, _edition, _strings
+from .._values import _codec, _edition
 from .._values._files import Source
 from .._values._forms import Forms
 from .._values._originals import read_state

@@ -211,7 +211,7 @@ class Shared:
             self.assertEqual(index_of(pd.DataFrame({"mixed": [1, "a"]}, index=["x", "y"])), [0, 1])
 
     def test_a_converted_table_arrives_as_rows_without_pyarrow(self):
-        from elasticcode._calls import _tables
+        from elasticcode._old_editions import _tables
         from elasticcode._values import _formats
 
         media_type, buffers = _formats.serialize(_tables._with_rows(pd.DataFrame({"day": [dt.date(2020, 3, 29)]})))

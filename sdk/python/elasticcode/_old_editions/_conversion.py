@@ -18,8 +18,8 @@ from pathlib import PurePath
 from typing import Any, Callable
 from uuid import UUID
 
-from . import _edition
-from ._introspection import signature_of
+from .._values import _edition
+from .._values._introspection import signature_of
 
 _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
 # Annotations are resolved at the first call, when the module has defined all their names.
@@ -109,7 +109,7 @@ def _first_that_fits(value: Any, hints: tuple[Any, ...], place: str) -> Any:
 
 def _instance(cls: Any, value: Any) -> Any:
     if hasattr(cls, "model_validate"):
-        from ._models import by_name  # slow to import
+        from .._values._models import by_name  # slow to import
 
         return cls.model_validate(value, **by_name(cls))  # a worker writes the names of fields, not their aliases
     if hasattr(cls, "parse_obj"):  # pydantic 1

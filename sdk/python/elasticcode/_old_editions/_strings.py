@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 import sys
 
-from ._introspection import signature_of
+from .._values._introspection import signature_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
