@@ -237,6 +237,22 @@ class BetweenInspections(Local):
         self.assertEqual(self.run_actor("Template", calls, False)[0], [None, 1] * 2)
 
 
+class OutsideTheSample(InPython, Local):
+    """A new commit fails a method that loses a change, even if the worker has not sampled that call."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        create = _inspection.Inspector.__init__
+
+        def create_sampling(inspector: _inspection.Inspector, *args: Any) -> None:
+            create(inspector, *args)
+            inspector._samples = True
+
+        for patch in (mock.patch.multiple(_inspection, _FIRST_CALLS=0, _INTERVAL=10**9), mock.patch.object(_inspection.Inspector, "__init__", create_sampling)):
+            patch.start()
+            self.addCleanup(patch.stop)
+
+
 class LocallyInEdition3(Local):
     edition = 3
 

@@ -75,6 +75,7 @@ class ActorClass:
         self.calls: dict[str, int] = {}  # by method
         self.module_objects: dict[int, Any] = {}
         self.module_ids: set[int] = set()  # their keys, in a form that is faster to intersect
+        self.is_scanned = False  # module_objects has been filled
         self.sharing: set[str] = set()  # the methods that have put one of module_objects into a state
 
 

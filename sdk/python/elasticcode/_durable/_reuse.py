@@ -38,7 +38,7 @@ class Reuse:
             if not ids:
                 return False
             known = self._inspector.known
-            if self._has_references and self._inspector.method not in known.sharing and ids.isdisjoint(known.module_ids) and ids.isdisjoint(merger.taken):
+            if self._has_references and known.is_scanned and self._inspector.method not in known.sharing and ids.isdisjoint(known.module_ids) and ids.isdisjoint(merger.taken):
                 merger.taken = merger.taken | ids if merger.taken else ids
                 loaded[name] = previous[name]
                 return True
@@ -68,8 +68,8 @@ class Reuse:
         """Returns the objects that belong to the module. If they were kept, an actor could change them for all actors."""
         inspector, known = self._inspector, self._inspector.known
         found = (known.module_ids & used) - inspector.owned
-        if not found and (inspector.is_due or inspector.method in known.sharing):
-            known.module_objects = module_objects(type(self._instance))
+        if not found and (inspector.is_due or inspector.method in known.sharing or not known.is_scanned):
+            known.module_objects, known.is_scanned = module_objects(type(self._instance)), True
             known.module_ids = set(known.module_objects)
             found = (known.module_ids & used) - inspector.owned
         if not found or private_owner(self._instance, found):
