@@ -95,7 +95,7 @@ func (s *Source) changeBetween(ctx context.Context, old, fresh *messages.Process
 	if err != nil {
 		return nil, err
 	}
-	c.parser, err = s.languageOf(ctx, reader(fresh), c.module)
+	c.parser, err = s.parserOf(ctx, fresh, c.module)
 	return c, err
 }
 

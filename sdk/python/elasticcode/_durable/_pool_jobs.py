@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from concurrent.futures import Future
     from typing import Any, Callable
 
-    from ._transaction import Transaction
 
 ESCAPE = (
     "a job of a thread pool cannot send a call or an answer for an actor's method, because a failure of the method would not undo it; "
@@ -26,7 +25,7 @@ ESCAPE = (
 )
 
 
-def follow(method: Transaction) -> None:
+def follow(method: Any) -> None:
     """Marks the jobs that a method passes to thread pools. Deployed commits of earlier releases are exempt."""
     if "concurrent.futures" in sys.modules and _worker.is_strict():
         _patch_pools()
@@ -40,7 +39,7 @@ def check_send() -> None:
         raise Rejected(ESCAPE)
 
 
-def _run_job(method: Transaction, job: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
+def _run_job(method: Any, job: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
     previous = _worker.method_of_job.set(method)
     try:
         return job(*args, **named)
