@@ -445,7 +445,7 @@ type EvaluateResponse struct {
 	// The available variables as JSON, with the same keys as in the request. A variable that is larger
 	// than 256 KiB has an empty value.
 	Variables map[string]string `protobuf:"bytes,5,rep,name=variables,proto3" json:"variables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Warnings about a result that may be unintended, such as a CSV title that was read as the header.
+	// Warnings about a result that may be unintended. Only nodes of release 0.7.0 return any.
 	Warnings      []string `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -12740,7 +12740,8 @@ type ObjectResponse struct {
 	Objects []*Object `protobuf:"bytes,4,rep,name=objects,proto3" json:"objects,omitempty"`
 	// For a socket, queue or processor, its number of unfinished calls. Set by Get.
 	Held int64 `protobuf:"varint,5,opt,name=held,proto3" json:"held,omitempty"`
-	// Related objects, such as a processor's deployments. Set by Get.
+	// Related objects, such as a processor's deployments. Set by Get. If Update disables a user or
+	// removes a permission of theirs, it returns their plugs, scheduled sockets, sinks and sources.
 	Related []*Object `protobuf:"bytes,6,rep,name=related,proto3" json:"related,omitempty"`
 	// A socket's gate. Set by Get.
 	Gate *Gate `protobuf:"bytes,7,opt,name=gate,proto3" json:"gate,omitempty"`
@@ -14053,7 +14054,10 @@ type BackfillScheduleRequest struct {
 	// ends now.
 	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	// If true, also redrives the ticks that are dead letters. This needs `READ_SOCKET`.
-	Failed        bool `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
+	Failed bool `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
+	// If true, also creates calls for ticks that may have had a call which the network has forgotten.
+	// Otherwise such a tick fails the request.
+	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14119,6 +14123,13 @@ func (x *BackfillScheduleRequest) GetUntil() int64 {
 func (x *BackfillScheduleRequest) GetFailed() bool {
 	if x != nil {
 		return x.Failed
+	}
+	return false
+}
+
+func (x *BackfillScheduleRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
 	}
 	return false
 }
@@ -24531,13 +24542,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06paused\x18\x03 \x01(\bR\x06paused\"C\n" +
 	"\x15DeleteScheduleRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x89\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\xa5\x01\n" +
 	"\x17BackfillScheduleRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06failed\x18\x05 \x01(\bR\x06failed\"F\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed\x12\x1a\n" +
+	"\x05force\x18\x06 \x01(\bB\x04\xa8\xb5\x18\x10R\x05force\"F\n" +
 	"\x18BackfillScheduleResponse\x12\x14\n" +
 	"\x05ticks\x18\x01 \x01(\x05R\x05ticks\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x05R\x05calls\"\x9d\x04\n" +

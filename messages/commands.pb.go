@@ -3780,7 +3780,11 @@ type Placeholder struct {
 	// The ID of the first call that failed. It differs from `call` after a failed retry.
 	Origin []byte `protobuf:"bytes,4,opt,name=origin,proto3" json:"origin,omitempty"`
 	// Whether a user has dropped the call. The gate then also drops the placeholder's partners.
-	Dropped       bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	Dropped bool `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// The ID of the call's run.
+	Run []byte `protobuf:"bytes,6,opt,name=run,proto3" json:"run,omitempty"`
+	// Whether the placeholder stands for the missing items of a generator, whose number is unknown.
+	Items         bool `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3846,6 +3850,20 @@ func (x *Placeholder) GetOrigin() []byte {
 func (x *Placeholder) GetDropped() bool {
 	if x != nil {
 		return x.Dropped
+	}
+	return false
+}
+
+func (x *Placeholder) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *Placeholder) GetItems() bool {
+	if x != nil {
+		return x.Items
 	}
 	return false
 }
@@ -9360,6 +9378,7 @@ type ScheduleState struct {
 	Written        int64                  `protobuf:"varint,560,opt,name=written,proto3" json:"written,omitempty"`                                     // when its data was set; from Level080 on
 	Counted        uint64                 `protobuf:"varint,537,opt,name=counted,proto3" json:"counted,omitempty"`                                     // the missed ticks after last that skipped already includes; from Level080 on
 	CountedThrough int64                  `protobuf:"varint,538,opt,name=counted_through,json=countedThrough,proto3" json:"counted_through,omitempty"` // the nominal time of the latest of those
+	Forgotten      *TickPeriod            `protobuf:"bytes,539,opt,name=forgotten,proto3" json:"forgotten,omitempty"`                                  // from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -9492,6 +9511,67 @@ func (x *ScheduleState) GetCountedThrough() int64 {
 	return 0
 }
 
+func (x *ScheduleState) GetForgotten() *TickPeriod {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
+// TickPeriod spans the ticks of a schedule whose calls a backfill may not find, because retention has
+// dropped them or the schedule's times have changed. Both ends are inclusive, in microseconds.
+type TickPeriod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         int64                  `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	Last          int64                  `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TickPeriod) Reset() {
+	*x = TickPeriod{}
+	mi := &file_messages_commands_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TickPeriod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TickPeriod) ProtoMessage() {}
+
+func (x *TickPeriod) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
+func (*TickPeriod) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *TickPeriod) GetFirst() int64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *TickPeriod) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // Leap is a stretch of time of which a schedule has taken no tick, though it took later ones: a clock
 // leapt over it, or nobody led. If a clock shows that time again, its ticks are taken.
 type Leap struct {
@@ -9505,7 +9585,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9517,7 +9597,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9530,7 +9610,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -9573,7 +9653,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9585,7 +9665,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9598,7 +9678,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -9683,15 +9763,16 @@ type NamedSchedule struct {
 	Fired         int64                  `protobuf:"varint,14,opt,name=fired,proto3" json:"fired,omitempty"`       // the last tick that created a call, or 0 if none did
 	Calls         uint64                 `protobuf:"varint,15,opt,name=calls,proto3" json:"calls,omitempty"`
 	Skipped       uint64                 `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
-	Reason        string                 `protobuf:"bytes,17,opt,name=reason,proto3" json:"reason,omitempty"` // why the last tick created no call
-	Socket        string                 `protobuf:"bytes,18,opt,name=socket,proto3" json:"socket,omitempty"` // its ID; set only in query results
+	Reason        string                 `protobuf:"bytes,17,opt,name=reason,proto3" json:"reason,omitempty"`       // why the last tick created no call
+	Socket        string                 `protobuf:"bytes,18,opt,name=socket,proto3" json:"socket,omitempty"`       // its ID; set only in query results
+	Forgotten     *TickPeriod            `protobuf:"bytes,19,opt,name=forgotten,proto3" json:"forgotten,omitempty"` // from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9703,7 +9784,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9716,7 +9797,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -9845,6 +9926,13 @@ func (x *NamedSchedule) GetSocket() string {
 	return ""
 }
 
+func (x *NamedSchedule) GetForgotten() *TickPeriod {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
 // TickCall describes the call that a tick creates.
 type TickCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9858,7 +9946,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9870,7 +9958,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9883,7 +9971,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -9934,7 +10022,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9946,7 +10034,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9959,7 +10047,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -10066,7 +10154,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10078,7 +10166,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10091,7 +10179,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -10132,7 +10220,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10144,7 +10232,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10157,7 +10245,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -10231,7 +10319,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10243,7 +10331,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10256,7 +10344,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -10309,13 +10397,14 @@ type Backfill struct {
 	Call          *TickCall              `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`
 	Ticks         []int64                `protobuf:"varint,4,rep,packed,name=ticks,proto3" json:"ticks,omitempty"` // microseconds, oldest first
 	Failed        bool                   `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`      // also redrive the dead letters of ticks; from LevelScheduleRules on
+	Force         bool                   `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`        // also create the calls of forgotten ticks
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10327,7 +10416,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10340,7 +10429,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -10378,6 +10467,13 @@ func (x *Backfill) GetFailed() bool {
 	return false
 }
 
+func (x *Backfill) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 // Ticked is the reply to the commands of named schedules.
 type Ticked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -10391,7 +10487,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10403,7 +10499,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10416,7 +10512,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -10462,7 +10558,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10474,7 +10570,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10487,7 +10583,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -10543,7 +10639,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10555,7 +10651,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10568,7 +10664,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -10652,7 +10748,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10664,7 +10760,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10677,7 +10773,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -10755,7 +10851,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10767,7 +10863,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10780,7 +10876,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -10809,7 +10905,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10821,7 +10917,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10834,7 +10930,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -10867,7 +10963,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10879,7 +10975,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10892,7 +10988,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -10954,7 +11050,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10966,7 +11062,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10979,7 +11075,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -11008,7 +11104,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11020,7 +11116,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11033,7 +11129,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Ingest) GetSource() string {
@@ -11110,7 +11206,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11122,7 +11218,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11135,7 +11231,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -11211,7 +11307,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11223,7 +11319,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11236,7 +11332,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -11256,7 +11352,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11268,7 +11364,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11281,7 +11377,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -11300,7 +11396,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11312,7 +11408,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11325,7 +11421,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -11351,7 +11447,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11363,7 +11459,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11376,7 +11472,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -11425,7 +11521,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11437,7 +11533,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11450,7 +11546,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -11478,7 +11574,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11490,7 +11586,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11503,7 +11599,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -11540,7 +11636,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11552,7 +11648,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11565,7 +11661,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -11654,7 +11750,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11666,7 +11762,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11679,7 +11775,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -11743,7 +11839,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11755,7 +11851,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11768,7 +11864,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -11848,7 +11944,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11860,7 +11956,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11873,7 +11969,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -11920,7 +12016,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11932,7 +12028,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11945,7 +12041,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -12011,7 +12107,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12023,7 +12119,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12036,7 +12132,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -12086,7 +12182,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12098,7 +12194,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12111,7 +12207,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -12139,7 +12235,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12151,7 +12247,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12164,7 +12260,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -12208,7 +12304,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12220,7 +12316,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12233,7 +12329,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -12310,7 +12406,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12322,7 +12418,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12335,7 +12431,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -12369,7 +12465,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12381,7 +12477,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12394,7 +12490,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -12465,7 +12561,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12477,7 +12573,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12490,7 +12586,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -12519,7 +12615,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12531,7 +12627,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12544,7 +12640,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -12600,7 +12696,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12612,7 +12708,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12625,7 +12721,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Changes) GetBase() string {
@@ -12829,7 +12925,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12841,7 +12937,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12854,7 +12950,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -12888,7 +12984,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12900,7 +12996,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12913,7 +13009,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -12937,7 +13033,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12949,7 +13045,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12962,7 +13058,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -13076,7 +13172,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13088,7 +13184,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13101,7 +13197,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -13331,7 +13427,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13343,7 +13439,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13356,7 +13452,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -13426,7 +13522,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13438,7 +13534,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13451,7 +13547,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -13550,7 +13646,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13562,7 +13658,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13575,7 +13671,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -13750,7 +13846,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13762,7 +13858,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13775,7 +13871,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -13936,7 +14032,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13948,7 +14044,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13961,7 +14057,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -14092,7 +14188,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14104,7 +14200,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14117,7 +14213,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -14183,7 +14279,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14195,7 +14291,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14208,7 +14304,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -14256,7 +14352,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14268,7 +14364,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14281,7 +14377,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -14306,7 +14402,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14318,7 +14414,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14331,7 +14427,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -14393,7 +14489,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14405,7 +14501,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14418,7 +14514,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -14490,7 +14586,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14502,7 +14598,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14515,7 +14611,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -14576,7 +14672,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14588,7 +14684,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14601,7 +14697,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -14706,7 +14802,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14718,7 +14814,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14731,7 +14827,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -14772,7 +14868,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14784,7 +14880,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14797,7 +14893,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -14869,7 +14965,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14881,7 +14977,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14894,7 +14990,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -14931,7 +15027,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14943,7 +15039,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14956,7 +15052,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -14999,7 +15095,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15011,7 +15107,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15024,7 +15120,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -15046,7 +15142,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15058,7 +15154,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15071,7 +15167,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -15106,7 +15202,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15118,7 +15214,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15131,7 +15227,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -15164,7 +15260,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15176,7 +15272,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15189,7 +15285,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -15253,7 +15349,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15265,7 +15361,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15278,7 +15374,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -15312,7 +15408,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15324,7 +15420,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15337,7 +15433,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -15358,7 +15454,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15370,7 +15466,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15383,7 +15479,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -15412,7 +15508,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15424,7 +15520,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15437,7 +15533,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -15472,7 +15568,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15484,7 +15580,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15497,7 +15593,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -15527,7 +15623,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15539,7 +15635,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15552,7 +15648,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -15623,7 +15719,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15635,7 +15731,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15648,7 +15744,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -15879,7 +15975,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15891,7 +15987,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15904,7 +16000,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -15933,7 +16029,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15945,7 +16041,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15958,7 +16054,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -15994,7 +16090,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16006,7 +16102,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16019,7 +16115,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -16058,7 +16154,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16070,7 +16166,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16083,7 +16179,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -16131,7 +16227,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16143,7 +16239,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16156,7 +16252,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -16177,7 +16273,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16189,7 +16285,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16202,7 +16298,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -16222,7 +16318,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16234,7 +16330,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16247,7 +16343,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -16266,7 +16362,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16278,7 +16374,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16291,7 +16387,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -16307,7 +16403,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16319,7 +16415,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16332,7 +16428,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Create) GetObject() *Object {
@@ -16378,7 +16474,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16390,7 +16486,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16403,7 +16499,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *By) GetUser() string {
@@ -16489,7 +16585,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16501,7 +16597,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16514,7 +16610,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Function) GetName() string {
@@ -16650,7 +16746,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16662,7 +16758,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16675,7 +16771,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Parameter) GetName() string {
@@ -16739,7 +16835,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16751,7 +16847,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16764,7 +16860,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Update) GetKind() Kind {
@@ -16893,7 +16989,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16905,7 +17001,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16918,7 +17014,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -16969,7 +17065,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16981,7 +17077,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16994,7 +17090,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -17029,7 +17125,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17041,7 +17137,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17054,7 +17150,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -17088,7 +17184,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17100,7 +17196,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17113,7 +17209,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -17182,7 +17278,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17194,7 +17290,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17207,7 +17303,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -17276,7 +17372,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17288,7 +17384,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17301,7 +17397,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -17361,7 +17457,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17373,7 +17469,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17386,7 +17482,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -17437,7 +17533,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17449,7 +17545,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17462,7 +17558,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -17504,7 +17600,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17516,7 +17612,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17529,7 +17625,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -17559,7 +17655,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17571,7 +17667,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17584,7 +17680,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -17630,7 +17726,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17642,7 +17738,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17655,7 +17751,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -17710,7 +17806,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17722,7 +17818,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17735,7 +17831,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -17757,7 +17853,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17769,7 +17865,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17782,7 +17878,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -17816,7 +17912,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17828,7 +17924,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17841,7 +17937,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -17862,7 +17958,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17874,7 +17970,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17887,7 +17983,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -17924,7 +18020,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17936,7 +18032,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17949,7 +18045,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -17984,7 +18080,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17996,7 +18092,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18009,7 +18105,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -18038,7 +18134,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18050,7 +18146,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18063,7 +18159,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -18091,7 +18187,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18103,7 +18199,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18116,7 +18212,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Point) GetX() int32 {
@@ -18148,7 +18244,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18160,7 +18256,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18173,7 +18269,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -18254,7 +18350,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18266,7 +18362,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18279,7 +18375,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Report) GetNode() string {
@@ -18345,7 +18441,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18357,7 +18453,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18370,7 +18466,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -18478,7 +18574,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18490,7 +18586,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18503,7 +18599,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -18552,7 +18648,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18564,7 +18660,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18577,7 +18673,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -18598,7 +18694,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18610,7 +18706,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18623,7 +18719,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -18644,7 +18740,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18656,7 +18752,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18669,7 +18765,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -18689,7 +18785,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18701,7 +18797,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18714,7 +18810,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -18738,7 +18834,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18750,7 +18846,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18763,7 +18859,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Replica) GetNode() string {
@@ -18814,7 +18910,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18826,7 +18922,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18839,7 +18935,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -18906,7 +19002,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18918,7 +19014,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18931,7 +19027,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -19043,7 +19139,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19055,7 +19151,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19068,7 +19164,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Location) GetPath() string {
@@ -19122,7 +19218,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19134,7 +19230,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19147,7 +19243,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -19328,7 +19424,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19340,7 +19436,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19353,7 +19449,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -19373,7 +19469,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19385,7 +19481,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19398,7 +19494,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -19423,7 +19519,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19435,7 +19531,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19448,7 +19544,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -19512,7 +19608,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19524,7 +19620,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19537,7 +19633,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -19579,7 +19675,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19591,7 +19687,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19604,7 +19700,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -19633,7 +19729,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19645,7 +19741,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19658,7 +19754,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Completed) GetStale() bool {
@@ -19702,7 +19798,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19714,7 +19810,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19727,7 +19823,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -19782,7 +19878,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19794,7 +19890,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19807,7 +19903,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -19910,7 +20006,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19922,7 +20018,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19935,7 +20031,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Start) GetSession() string {
@@ -20247,7 +20343,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20259,7 +20355,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20272,7 +20368,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -20324,7 +20420,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20336,7 +20432,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20349,7 +20445,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Abort) GetSession() string {
@@ -20401,7 +20497,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20413,7 +20509,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20426,7 +20522,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -20482,7 +20578,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20494,7 +20590,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20507,7 +20603,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -20585,7 +20681,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20597,7 +20693,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20610,7 +20706,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -20657,7 +20753,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20669,7 +20765,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20682,7 +20778,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -20722,7 +20818,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20734,7 +20830,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20747,7 +20843,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -20768,7 +20864,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20780,7 +20876,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20793,7 +20889,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -20821,7 +20917,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20833,7 +20929,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20846,7 +20942,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -20876,7 +20972,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20888,7 +20984,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20901,7 +20997,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -20933,7 +21029,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20945,7 +21041,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20958,7 +21054,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *MapInfo) GetName() string {
@@ -21005,7 +21101,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21017,7 +21113,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21030,7 +21126,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *MapRange) GetMap() string {
@@ -21095,7 +21191,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21107,7 +21203,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21120,7 +21216,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -21147,7 +21243,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21159,7 +21255,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21172,7 +21268,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -21192,7 +21288,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21204,7 +21300,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21217,7 +21313,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -21237,7 +21333,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21249,7 +21345,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21262,7 +21358,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -21281,7 +21377,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21293,7 +21389,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21306,7 +21402,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -21319,7 +21415,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21331,7 +21427,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21344,7 +21440,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -21373,7 +21469,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21385,7 +21481,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21398,7 +21494,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -21456,7 +21552,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21468,7 +21564,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21481,7 +21577,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *AppSocket) GetName() string {
@@ -21515,7 +21611,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21527,7 +21623,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21540,7 +21636,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -21584,7 +21680,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21596,7 +21692,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21609,7 +21705,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -21658,7 +21754,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21670,7 +21766,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21683,7 +21779,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -21760,7 +21856,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21772,7 +21868,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21785,7 +21881,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -21814,7 +21910,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21826,7 +21922,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21839,7 +21935,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -21859,7 +21955,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21871,7 +21967,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21884,7 +21980,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -21907,7 +22003,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21919,7 +22015,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21932,7 +22028,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -21975,7 +22071,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21987,7 +22083,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22000,7 +22096,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -22371,13 +22467,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\breplaces\x18\xd9\x05 \x01(\fR\breplaces\x12\x19\n" +
 	"\awritten\x18\xc0\a \x01(\x03R\awritten\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
-	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x0e\x10\x01\x18\x00 \x01\"\x95\x01\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x0e\x10\x01\x18\x00 \x01\"\xbd\x01\n" +
 	"\vPlaceholder\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12(\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12\x16\n" +
 	"\x06origin\x18\x04 \x01(\fR\x06origin\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"\xd0\x01\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\x12\x10\n" +
+	"\x03run\x18\x06 \x01(\fR\x03run\x12\x14\n" +
+	"\x05items\x18\a \x01(\bR\x05items\"\xd0\x01\n" +
 	"\x0fSendPlaceholder\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04plug\x18\x02 \x01(\tR\x04plug\x12\x1b\n" +
@@ -22886,7 +22984,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"tells_time\x18\a \x01(\bR\ttellsTime\x12\x0e\n" +
 	"\x02on\x18\b \x01(\bR\x02on\x12\x14\n" +
 	"\x05owner\x18\t \x01(\tR\x05owner\x12\x1d\n" +
-	"\tsuspended\x18\x88\x04 \x01(\bR\tsuspended\"\x92\x03\n" +
+	"\tsuspended\x18\x88\x04 \x01(\bR\tsuspended\"\xc6\x03\n" +
 	"\rScheduleState\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12-\n" +
@@ -22902,7 +23000,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aresumed\x18\x88\x04 \x01(\x03R\aresumed\x12\x19\n" +
 	"\awritten\x18\xb0\x04 \x01(\x03R\awritten\x12\x19\n" +
 	"\acounted\x18\x99\x04 \x01(\x04R\acounted\x12(\n" +
-	"\x0fcounted_through\x18\x9a\x04 \x01(\x03R\x0ecountedThrough\"L\n" +
+	"\x0fcounted_through\x18\x9a\x04 \x01(\x03R\x0ecountedThrough\x122\n" +
+	"\tforgotten\x18\x9b\x04 \x01(\v2\x13.flow.v1.TickPeriodR\tforgotten\"6\n" +
+	"\n" +
+	"TickPeriod\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x03R\x04last\"L\n" +
 	"\x04Leap\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x03R\x05after\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x03R\x06before\x12\x16\n" +
@@ -22916,7 +23019,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06misfit\x18\x06 \x01(\tR\x06misfit\x12\x16\n" +
 	"\x06missed\x18\a \x01(\x04R\x06missed\x12\x16\n" +
 	"\x06begins\x18\b \x01(\x03R\x06begins\x12\x12\n" +
-	"\x04skip\x18\x19 \x01(\bR\x04skip:\f\x8a\xb5\x18\b\b\x14\x10\x01\x18\x00 \x01\"\xd6\x03\n" +
+	"\x04skip\x18\x19 \x01(\bR\x04skip:\f\x8a\xb5\x18\b\b\x14\x10\x01\x18\x00 \x01\"\x89\x04\n" +
 	"\rNamedSchedule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04cron\x18\x02 \x01(\tR\x04cron\x12\x1a\n" +
@@ -22936,7 +23039,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05calls\x18\x0f \x01(\x04R\x05calls\x12\x18\n" +
 	"\askipped\x18\x10 \x01(\x04R\askipped\x12\x16\n" +
 	"\x06reason\x18\x11 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06socket\x18\x12 \x01(\tR\x06socket\"\x8b\x01\n" +
+	"\x06socket\x18\x12 \x01(\tR\x06socket\x121\n" +
+	"\tforgotten\x18\x13 \x01(\v2\x13.flow.v1.TickPeriodR\tforgotten\"\x8b\x01\n" +
 	"\bTickCall\x120\n" +
 	"\targuments\x18\x01 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x1d\n" +
 	"\n" +
@@ -22972,13 +23076,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x1c\n" +
 	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor\x12!\n" +
-	"\fsuccessor_id\x18\x06 \x01(\tR\vsuccessorId:\f\x8a\xb5\x18\b\bI\x10\x01\x18\x00 \x01\"\x99\x01\n" +
+	"\fsuccessor_id\x18\x06 \x01(\tR\vsuccessorId:\f\x8a\xb5\x18\b\bI\x10\x01\x18\x00 \x01\"\xaf\x01\n" +
 	"\bBackfill\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
 	"\x04call\x18\x03 \x01(\v2\x11.flow.v1.TickCallR\x04call\x12\x14\n" +
 	"\x05ticks\x18\x04 \x03(\x03R\x05ticks\x12\x16\n" +
-	"\x06failed\x18\x05 \x01(\bR\x06failed:\f\x8a\xb5\x18\b\bL\x10\x01\x18\x01 \x01\"\x94\x01\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed\x12\x14\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force:\f\x8a\xb5\x18\b\bL\x10\x01\x18\x01 \x01\"\x94\x01\n" +
 	"\x06Ticked\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\rR\x04done\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\rR\x05calls\x122\n" +
@@ -24127,7 +24232,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 234)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 235)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -24224,185 +24329,186 @@ var file_messages_commands_proto_goTypes = []any{
 	(*FinishMove)(nil),          // 92: flow.v1.FinishMove
 	(*Schedule)(nil),            // 93: flow.v1.Schedule
 	(*ScheduleState)(nil),       // 94: flow.v1.ScheduleState
-	(*Leap)(nil),                // 95: flow.v1.Leap
-	(*FireSchedule)(nil),        // 96: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 97: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 98: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 99: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 100: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 101: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 102: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 103: flow.v1.Backfill
-	(*Ticked)(nil),              // 104: flow.v1.Ticked
-	(*Retention)(nil),           // 105: flow.v1.Retention
-	(*PlugTo)(nil),              // 106: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 107: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 108: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 109: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 110: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 111: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 112: flow.v1.Ingest
-	(*IngestItem)(nil),          // 113: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 114: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 115: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 116: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 117: flow.v1.Deliver
-	(*Parcel)(nil),              // 118: flow.v1.Parcel
-	(*Delivered)(nil),           // 119: flow.v1.Delivered
-	(*KeyRules)(nil),            // 120: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 121: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 122: flow.v1.SetState
-	(*RewriteActors)(nil),       // 123: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 124: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 125: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 126: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 127: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 128: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 129: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 130: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 131: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 132: flow.v1.RemoveClass
-	(*Changes)(nil),             // 133: flow.v1.Changes
-	(*AskReply)(nil),            // 134: flow.v1.AskReply
-	(*JournalRef)(nil),          // 135: flow.v1.JournalRef
-	(*Reminder)(nil),            // 136: flow.v1.Reminder
-	(*Request)(nil),             // 137: flow.v1.Request
-	(*SendCall)(nil),            // 138: flow.v1.SendCall
-	(*AppendItems)(nil),         // 139: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 140: flow.v1.TurnInput
-	(*Turn)(nil),                // 141: flow.v1.Turn
-	(*TurnStart)(nil),           // 142: flow.v1.TurnStart
-	(*StepStart)(nil),           // 143: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 144: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 145: flow.v1.Orphan
-	(*RerunCall)(nil),           // 146: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 147: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 148: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 149: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 150: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 151: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 152: flow.v1.RetryNow
-	(*Resolution)(nil),          // 153: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 154: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 155: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 156: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 157: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 158: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 159: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 160: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 161: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 162: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 163: flow.v1.Found
-	(*NodeInfo)(nil),            // 164: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 165: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 166: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 167: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 168: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 169: flow.v1.EndRepair
-	(*SetForming)(nil),          // 170: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 171: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 172: flow.v1.Rebalance
-	(*Create)(nil),              // 173: flow.v1.Create
-	(*By)(nil),                  // 174: flow.v1.By
-	(*Function)(nil),            // 175: flow.v1.Function
-	(*Parameter)(nil),           // 176: flow.v1.Parameter
-	(*Update)(nil),              // 177: flow.v1.Update
-	(*Delete)(nil),              // 178: flow.v1.Delete
-	(*StoreCommit)(nil),         // 179: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 180: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 181: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 182: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 183: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 184: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 185: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 186: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 187: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 188: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 189: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 190: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 191: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 192: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 193: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 194: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 195: flow.v1.SocketPlace
-	(*Point)(nil),               // 196: flow.v1.Point
-	(*ModelChange)(nil),         // 197: flow.v1.ModelChange
-	(*Report)(nil),              // 198: flow.v1.Report
-	(*DeploymentReport)(nil),    // 199: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 200: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 201: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 202: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 203: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 204: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 205: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 206: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 207: flow.v1.ErrorInfo
-	(*Location)(nil),            // 208: flow.v1.Location
-	(*Reply)(nil),               // 209: flow.v1.Reply
-	(*Replies)(nil),             // 210: flow.v1.Replies
-	(*ChunkPut)(nil),            // 211: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 212: flow.v1.Enqueued
-	(*Changed)(nil),             // 213: flow.v1.Changed
-	(*Deliveries)(nil),          // 214: flow.v1.Deliveries
-	(*Completed)(nil),           // 215: flow.v1.Completed
-	(*CallReply)(nil),           // 216: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 217: flow.v1.DeadLetter
-	(*Start)(nil),               // 218: flow.v1.Start
-	(*Spacing)(nil),             // 219: flow.v1.Spacing
-	(*Abort)(nil),               // 220: flow.v1.Abort
-	(*ImportActors)(nil),        // 221: flow.v1.ImportActors
-	(*ActorData)(nil),           // 222: flow.v1.ActorData
-	(*DueReminder)(nil),         // 223: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 224: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 225: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 226: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 227: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 228: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 229: flow.v1.MapInfo
-	(*MapRange)(nil),            // 230: flow.v1.MapRange
-	(*MapPage)(nil),             // 231: flow.v1.MapPage
-	(*Notified)(nil),            // 232: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 233: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 234: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 235: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 236: flow.v1.Ended
-	(*Manifest)(nil),            // 237: flow.v1.Manifest
-	(*AppSocket)(nil),           // 238: flow.v1.AppSocket
-	(*Progress)(nil),            // 239: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 240: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 241: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 242: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 243: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 244: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 245: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 246: flow.v1.LeaseBlobs
-	nil,                         // 247: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 248: flow.v1.FunctionKind
-	(*Code)(nil),                // 249: flow.v1.Code
-	(*ExternalCode)(nil),        // 250: flow.v1.ExternalCode
-	(*Object)(nil),              // 251: flow.v1.Object
-	(*Setting)(nil),             // 252: flow.v1.Setting
-	(*Webhook)(nil),             // 253: flow.v1.Webhook
-	(ArgumentKind)(0),           // 254: flow.v1.ArgumentKind
-	(Kind)(0),                   // 255: flow.v1.Kind
-	(*StoredCommit)(nil),        // 256: flow.v1.StoredCommit
-	(*Socket)(nil),              // 257: flow.v1.Socket
-	(*BuildProblem)(nil),        // 258: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 259: flow.v1.BackupStatus
+	(*TickPeriod)(nil),          // 95: flow.v1.TickPeriod
+	(*Leap)(nil),                // 96: flow.v1.Leap
+	(*FireSchedule)(nil),        // 97: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 98: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 99: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 100: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 101: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 102: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 103: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 104: flow.v1.Backfill
+	(*Ticked)(nil),              // 105: flow.v1.Ticked
+	(*Retention)(nil),           // 106: flow.v1.Retention
+	(*PlugTo)(nil),              // 107: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 108: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 109: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 110: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 111: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 112: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 113: flow.v1.Ingest
+	(*IngestItem)(nil),          // 114: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 115: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 116: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 117: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 118: flow.v1.Deliver
+	(*Parcel)(nil),              // 119: flow.v1.Parcel
+	(*Delivered)(nil),           // 120: flow.v1.Delivered
+	(*KeyRules)(nil),            // 121: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 122: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 123: flow.v1.SetState
+	(*RewriteActors)(nil),       // 124: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 125: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 126: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 127: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 128: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 129: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 130: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 131: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 132: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 133: flow.v1.RemoveClass
+	(*Changes)(nil),             // 134: flow.v1.Changes
+	(*AskReply)(nil),            // 135: flow.v1.AskReply
+	(*JournalRef)(nil),          // 136: flow.v1.JournalRef
+	(*Reminder)(nil),            // 137: flow.v1.Reminder
+	(*Request)(nil),             // 138: flow.v1.Request
+	(*SendCall)(nil),            // 139: flow.v1.SendCall
+	(*AppendItems)(nil),         // 140: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 141: flow.v1.TurnInput
+	(*Turn)(nil),                // 142: flow.v1.Turn
+	(*TurnStart)(nil),           // 143: flow.v1.TurnStart
+	(*StepStart)(nil),           // 144: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 145: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 146: flow.v1.Orphan
+	(*RerunCall)(nil),           // 147: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 148: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 149: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 150: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 151: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 152: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 153: flow.v1.RetryNow
+	(*Resolution)(nil),          // 154: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 155: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 156: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 157: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 158: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 159: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 160: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 161: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 162: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 163: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 164: flow.v1.Found
+	(*NodeInfo)(nil),            // 165: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 166: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 167: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 168: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 169: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 170: flow.v1.EndRepair
+	(*SetForming)(nil),          // 171: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 172: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 173: flow.v1.Rebalance
+	(*Create)(nil),              // 174: flow.v1.Create
+	(*By)(nil),                  // 175: flow.v1.By
+	(*Function)(nil),            // 176: flow.v1.Function
+	(*Parameter)(nil),           // 177: flow.v1.Parameter
+	(*Update)(nil),              // 178: flow.v1.Update
+	(*Delete)(nil),              // 179: flow.v1.Delete
+	(*StoreCommit)(nil),         // 180: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 181: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 182: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 183: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 184: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 185: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 186: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 187: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 188: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 189: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 190: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 191: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 192: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 193: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 194: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 195: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 196: flow.v1.SocketPlace
+	(*Point)(nil),               // 197: flow.v1.Point
+	(*ModelChange)(nil),         // 198: flow.v1.ModelChange
+	(*Report)(nil),              // 199: flow.v1.Report
+	(*DeploymentReport)(nil),    // 200: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 201: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 202: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 203: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 204: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 205: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 206: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 207: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 208: flow.v1.ErrorInfo
+	(*Location)(nil),            // 209: flow.v1.Location
+	(*Reply)(nil),               // 210: flow.v1.Reply
+	(*Replies)(nil),             // 211: flow.v1.Replies
+	(*ChunkPut)(nil),            // 212: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 213: flow.v1.Enqueued
+	(*Changed)(nil),             // 214: flow.v1.Changed
+	(*Deliveries)(nil),          // 215: flow.v1.Deliveries
+	(*Completed)(nil),           // 216: flow.v1.Completed
+	(*CallReply)(nil),           // 217: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 218: flow.v1.DeadLetter
+	(*Start)(nil),               // 219: flow.v1.Start
+	(*Spacing)(nil),             // 220: flow.v1.Spacing
+	(*Abort)(nil),               // 221: flow.v1.Abort
+	(*ImportActors)(nil),        // 222: flow.v1.ImportActors
+	(*ActorData)(nil),           // 223: flow.v1.ActorData
+	(*DueReminder)(nil),         // 224: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 225: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 226: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 227: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 228: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 229: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 230: flow.v1.MapInfo
+	(*MapRange)(nil),            // 231: flow.v1.MapRange
+	(*MapPage)(nil),             // 232: flow.v1.MapPage
+	(*Notified)(nil),            // 233: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 234: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 235: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 236: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 237: flow.v1.Ended
+	(*Manifest)(nil),            // 238: flow.v1.Manifest
+	(*AppSocket)(nil),           // 239: flow.v1.AppSocket
+	(*Progress)(nil),            // 240: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 241: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 242: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 243: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 244: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 245: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 246: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 247: flow.v1.LeaseBlobs
+	nil,                         // 248: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 249: flow.v1.FunctionKind
+	(*Code)(nil),                // 250: flow.v1.Code
+	(*ExternalCode)(nil),        // 251: flow.v1.ExternalCode
+	(*Object)(nil),              // 252: flow.v1.Object
+	(*Setting)(nil),             // 253: flow.v1.Setting
+	(*Webhook)(nil),             // 254: flow.v1.Webhook
+	(ArgumentKind)(0),           // 255: flow.v1.ArgumentKind
+	(Kind)(0),                   // 256: flow.v1.Kind
+	(*StoredCommit)(nil),        // 257: flow.v1.StoredCommit
+	(*Socket)(nil),              // 258: flow.v1.Socket
+	(*BuildProblem)(nil),        // 259: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 260: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	248, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	249, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	239, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	240, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
@@ -24422,7 +24528,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 28: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
 	0,   // 29: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
 	30,  // 30: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	105, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	106, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	33,  // 32: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	14,  // 33: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	20,  // 34: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
@@ -24444,12 +24550,12 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 50: flow.v1.Ask.step:type_name -> flow.v1.Step
 	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	105, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	140, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	106, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	141, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
 	28,  // 56: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
 	21,  // 57: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	249, // 58: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	250, // 58: flow.v1.BeginStep.code:type_name -> flow.v1.Code
 	21,  // 59: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 60: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	16,  // 61: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
@@ -24458,207 +24564,209 @@ var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 64: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	25,  // 65: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
 	20,  // 66: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	118, // 67: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	119, // 67: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 68: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
 	68,  // 69: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 70: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	16,  // 71: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	15,  // 72: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	133, // 73: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	134, // 73: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	71,  // 74: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	239, // 75: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	240, // 75: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	70,  // 76: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	249, // 77: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	250, // 77: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	82,  // 78: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	80,  // 79: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	79,  // 80: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	184, // 81: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	185, // 81: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
 	81,  // 82: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	81,  // 83: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	249, // 84: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	106, // 85: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	107, // 86: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	176, // 87: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	105, // 88: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	250, // 84: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	107, // 85: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	108, // 86: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	177, // 87: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	106, // 88: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	93,  // 89: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	248, // 90: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	120, // 91: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	249, // 90: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	121, // 91: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	87,  // 92: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
 	87,  // 93: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
 	90,  // 94: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
 	90,  // 95: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
 	90,  // 96: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	222, // 97: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	223, // 97: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
 	93,  // 98: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	95,  // 99: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	14,  // 100: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	98,  // 101: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	14,  // 102: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	97,  // 103: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	101, // 104: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	98,  // 105: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	97,  // 106: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	207, // 107: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	110, // 108: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	113, // 109: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	28,  // 110: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	62,  // 111: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	36,  // 112: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	113, // 113: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	118, // 114: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	125, // 115: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	124, // 116: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	174, // 117: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	128, // 118: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	174, // 119: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	137, // 120: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	136, // 121: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	227, // 122: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 123: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 124: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	135, // 125: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	135, // 126: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	135, // 127: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	134, // 128: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	59,  // 129: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	135, // 130: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 131: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 132: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 133: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 134: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 135: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 136: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 137: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	249, // 138: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	8,   // 139: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 140: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 141: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	140, // 142: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	137, // 143: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	59,  // 144: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	135, // 145: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 146: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	141, // 147: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	141, // 148: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	143, // 149: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	248, // 150: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	144, // 151: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 152: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 153: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	150, // 154: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 155: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	148, // 156: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	158, // 157: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	174, // 158: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	164, // 159: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	247, // 160: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	250, // 161: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	250, // 162: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	164, // 163: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	251, // 164: flow.v1.Create.object:type_name -> flow.v1.Object
-	175, // 165: flow.v1.Create.functions:type_name -> flow.v1.Function
-	238, // 166: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	174, // 167: flow.v1.Create.by:type_name -> flow.v1.By
-	176, // 168: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	248, // 169: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	252, // 170: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	253, // 171: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	254, // 172: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	255, // 173: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	251, // 174: flow.v1.Update.object:type_name -> flow.v1.Object
-	175, // 175: flow.v1.Update.functions:type_name -> flow.v1.Function
-	238, // 176: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	174, // 177: flow.v1.Update.by:type_name -> flow.v1.By
-	186, // 178: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	255, // 179: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	174, // 180: flow.v1.Delete.by:type_name -> flow.v1.By
-	256, // 181: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	174, // 182: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	174, // 183: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	174, // 184: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	255, // 185: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	226, // 186: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	174, // 187: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	207, // 188: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	184, // 189: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	175, // 190: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	185, // 191: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	257, // 192: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	257, // 193: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	186, // 194: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	174, // 195: flow.v1.Rollback.by:type_name -> flow.v1.By
-	174, // 196: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	192, // 197: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	197, // 198: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	174, // 199: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	195, // 200: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	196, // 201: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	173, // 202: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	177, // 203: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	178, // 204: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	199, // 205: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	251, // 206: flow.v1.Report.workers:type_name -> flow.v1.Object
-	237, // 207: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	258, // 208: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	237, // 209: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	205, // 210: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	259, // 211: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	205, // 212: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 213: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	208, // 214: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 215: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	207, // 216: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	212, // 217: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	213, // 218: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	215, // 219: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	216, // 220: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	210, // 221: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	211, // 222: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	225, // 223: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	104, // 224: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	242, // 225: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	209, // 226: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 227: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	251, // 228: flow.v1.Changed.object:type_name -> flow.v1.Object
-	214, // 229: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	251, // 230: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 231: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 232: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	148, // 233: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	151, // 234: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 235: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 236: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 237: flow.v1.Start.again:type_name -> flow.v1.Again
-	249, // 238: flow.v1.Start.code:type_name -> flow.v1.Code
-	248, // 239: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	142, // 240: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	229, // 241: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 242: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	219, // 243: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	185, // 244: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	222, // 245: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	223, // 246: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	227, // 247: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 248: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	224, // 249: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	228, // 250: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	228, // 251: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	94,  // 252: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 253: flow.v1.Ended.call:type_name -> flow.v1.Call
-	175, // 254: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	238, // 255: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	237, // 256: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	257, // 257: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	240, // 258: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	240, // 259: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	241, // 260: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	241, // 261: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	241, // 262: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	263, // [263:263] is the sub-list for method output_type
-	263, // [263:263] is the sub-list for method input_type
-	263, // [263:263] is the sub-list for extension type_name
-	263, // [263:263] is the sub-list for extension extendee
-	0,   // [0:263] is the sub-list for field type_name
+	96,  // 99: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	95,  // 100: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 101: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	99,  // 102: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	95,  // 103: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 104: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	98,  // 105: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	102, // 106: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	99,  // 107: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	98,  // 108: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	208, // 109: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	111, // 110: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	114, // 111: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	28,  // 112: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	62,  // 113: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	36,  // 114: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	114, // 115: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	119, // 116: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	126, // 117: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	125, // 118: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	175, // 119: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	129, // 120: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	175, // 121: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	138, // 122: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	137, // 123: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	228, // 124: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	26,  // 125: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 126: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	136, // 127: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	136, // 128: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	136, // 129: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	135, // 130: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	59,  // 131: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	136, // 132: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 133: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 134: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 135: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	25,  // 136: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 137: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	28,  // 138: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	21,  // 139: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	250, // 140: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	8,   // 141: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 142: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 143: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	141, // 144: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	138, // 145: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	59,  // 146: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	136, // 147: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	26,  // 148: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	142, // 149: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	142, // 150: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	144, // 151: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	249, // 152: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	145, // 153: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	20,  // 154: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	28,  // 155: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	151, // 156: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 157: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	149, // 158: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	159, // 159: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	175, // 160: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	165, // 161: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	248, // 162: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	251, // 163: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	251, // 164: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	165, // 165: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	252, // 166: flow.v1.Create.object:type_name -> flow.v1.Object
+	176, // 167: flow.v1.Create.functions:type_name -> flow.v1.Function
+	239, // 168: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	175, // 169: flow.v1.Create.by:type_name -> flow.v1.By
+	177, // 170: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	249, // 171: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	253, // 172: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	254, // 173: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	255, // 174: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	256, // 175: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	252, // 176: flow.v1.Update.object:type_name -> flow.v1.Object
+	176, // 177: flow.v1.Update.functions:type_name -> flow.v1.Function
+	239, // 178: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	175, // 179: flow.v1.Update.by:type_name -> flow.v1.By
+	187, // 180: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	256, // 181: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	175, // 182: flow.v1.Delete.by:type_name -> flow.v1.By
+	257, // 183: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	175, // 184: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	175, // 185: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	175, // 186: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	256, // 187: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	227, // 188: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	175, // 189: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	208, // 190: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	185, // 191: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	176, // 192: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	186, // 193: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	258, // 194: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	258, // 195: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	187, // 196: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	175, // 197: flow.v1.Rollback.by:type_name -> flow.v1.By
+	175, // 198: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	193, // 199: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	198, // 200: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	175, // 201: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	196, // 202: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	197, // 203: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	174, // 204: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	178, // 205: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	179, // 206: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	200, // 207: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	252, // 208: flow.v1.Report.workers:type_name -> flow.v1.Object
+	238, // 209: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	259, // 210: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	238, // 211: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	206, // 212: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	260, // 213: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	206, // 214: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 215: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	209, // 216: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 217: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	208, // 218: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	213, // 219: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	214, // 220: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	216, // 221: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	217, // 222: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	211, // 223: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	212, // 224: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	226, // 225: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	105, // 226: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	243, // 227: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	210, // 228: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 229: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	252, // 230: flow.v1.Changed.object:type_name -> flow.v1.Object
+	215, // 231: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	252, // 232: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 233: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 234: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	149, // 235: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	152, // 236: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 237: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 238: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 239: flow.v1.Start.again:type_name -> flow.v1.Again
+	250, // 240: flow.v1.Start.code:type_name -> flow.v1.Code
+	249, // 241: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	143, // 242: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	230, // 243: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	20,  // 244: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	220, // 245: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	186, // 246: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	223, // 247: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	224, // 248: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	228, // 249: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 250: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	225, // 251: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	229, // 252: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	229, // 253: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	94,  // 254: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 255: flow.v1.Ended.call:type_name -> flow.v1.Call
+	176, // 256: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	239, // 257: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	238, // 258: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	258, // 259: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	241, // 260: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	241, // 261: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	242, // 262: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	242, // 263: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	242, // 264: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	265, // [265:265] is the sub-list for method output_type
+	265, // [265:265] is the sub-list for method input_type
+	265, // [265:265] is the sub-list for extension type_name
+	265, // [265:265] is the sub-list for extension extendee
+	0,   // [0:265] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -24673,23 +24781,23 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[44].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[56].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[72].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[85].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[86].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[106].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[107].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[108].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[116].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[119].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[123].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[183].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[109].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[117].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[124].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[184].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[195].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[196].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -24707,7 +24815,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   234,
+			NumMessages:   235,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2497,7 +2497,8 @@ type Socket struct {
 	// `order.customer`. Each key gets its own mailbox, and the mailboxes take turns to start calls.
 	// If empty, all calls share one key.
 	Per string `protobuf:"bytes,160,opt,name=per,proto3" json:"per,omitempty"`
-	// The maximum number of started calls for each key. If 0, there is no limit.
+	// The maximum number of started calls for each key. If 0, there is no limit, except that
+	// `busy`, `debounce` and `cache` then allow one call.
 	KeyConcurrency int32 `protobuf:"varint,161,opt,name=key_concurrency,json=keyConcurrency,proto3" json:"key_concurrency,omitempty"`
 	// The rate limit for each key, as `N/s`, `N/m` or `N/h`. If empty, there is no limit.
 	KeyRate string `protobuf:"bytes,162,opt,name=key_rate,json=keyRate,proto3" json:"key_rate,omitempty"`
@@ -4956,7 +4957,10 @@ type JoinToken struct {
 	MaxNodes uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
 	// The ID of the processor whose external nodes use the token. A request can specify its name
 	// instead. A missing processor is created. If empty, the token is for ordinary worker nodes.
-	Processor     string `protobuf:"bytes,400,opt,name=processor,proto3" json:"processor,omitempty"`
+	Processor string `protobuf:"bytes,400,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The name of the restricted token that created this join token, which is valid only while that
+	// token is. The network sets it.
+	Parent        string `protobuf:"bytes,401,opt,name=parent,proto3" json:"parent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5036,6 +5040,13 @@ func (x *JoinToken) GetMaxNodes() uint32 {
 func (x *JoinToken) GetProcessor() string {
 	if x != nil {
 		return x.Processor
+	}
+	return ""
+}
+
+func (x *JoinToken) GetParent() string {
+	if x != nil {
+		return x.Parent
 	}
 	return ""
 }
@@ -7094,7 +7105,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06sealed\x18\x01 \x01(\fB\x04\x98\xb5\x18\x01R\x06sealed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12&\n" +
 	"\vdescription\x18\x03 \x01(\tB\x04\x98\xb5\x18\x01R\vdescription\x12\x17\n" +
-	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\xc9\x01\n" +
+	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\xe8\x01\n" +
 	"\tJoinToken\x12\x1c\n" +
 	"\tscheduler\x18\x01 \x01(\tR\tscheduler\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x12\n" +
@@ -7102,7 +7113,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06sealed\x18\x04 \x01(\fR\x06sealed\x12 \n" +
 	"\vfingerprint\x18\x05 \x01(\fR\vfingerprint\x12\x1b\n" +
 	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes\x12\x1d\n" +
-	"\tprocessor\x18\x90\x03 \x01(\tR\tprocessor\"\xc8\x01\n" +
+	"\tprocessor\x18\x90\x03 \x01(\tR\tprocessor\x12\x1d\n" +
+	"\x06parent\x18\x91\x03 \x01(\tB\x04\xa8\xb5\x18\x10R\x06parent\"\xc8\x01\n" +
 	"\x05Quota\x12$\n" +
 	"\n" +
 	"processors\x18\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +

@@ -19,10 +19,12 @@ const recoverHelp = `flow-node recover rebuilds a network that has permanently l
 
   flow-node recover --data DIR         preview what would be recovered and what may be missing
   flow-node recover --data DIR --yes   convert DIR into a single-node network
-  flow-node --data DIR                 start it; other nodes join with empty data directories
+  flow-node --data DIR                 start it, paused; other nodes join with empty data directories
+  flowcli network resume               let it run calls
 
 Use this command only if the lost nodes will not return. If you can restart them, do that
-instead, and no data is lost.
+instead, and no data is lost. The recovered network starts paused, because the other nodes may
+still be running the same calls.
 
 Stop all surviving nodes first. If there are several, pass the other nodes' data directories,
 or copies of them, with --with. The data is divided into Raft groups, and recovery uses
@@ -122,7 +124,7 @@ func printRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
 		fmt.Fprintf(to, "nothing was changed; to perform this recovery, run: %s recover --data %s --yes\n", program(), flags)
 		return
 	}
-	fmt.Fprintf(to, "%s is now a single-node network, and the old data is in %s\nstart it with `%s --data %s` and the node's usual flags; queued calls run immediately\n", o.Dir, r.Before, program(), o.Dir)
+	fmt.Fprintf(to, "%s is now a single-node network, and the old data is in %s\nstart it with `%s --data %s` and the node's usual flags; the network is paused until you run `flowcli network resume`\n", o.Dir, r.Before, program(), o.Dir)
 }
 
 // maxWaiters limits how many affected workflows and durable calls are listed for each lost partition.

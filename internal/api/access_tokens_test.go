@@ -232,3 +232,10 @@ func TestListenerReceivesOnlyWhatItsTokenMayRead(t *testing.T) {
 	}
 	t.Errorf("no notice arrived: %v", stream.Err())
 }
+
+func TestDisablingAUserNamesWhatStillActsForThem(t *testing.T) {
+	s := access(t, nil)
+	s.answers(tokenOf("deputy"), "Objects/Create", `{"object": {"kind": "KIND_SINK", "name": "exports", "sink": {"to": "https://example.com/calls"}}}`, 200, "")
+	s.withholds(tokenOf("admin"), "Objects/Update", updateOf(kindUser, "deputy", "email", `"d@example.com"`), "exports")
+	s.answers(tokenOf("admin"), "Objects/Update", `{"kind": "KIND_USER", "name": "deputy", "object": {}, "fields": ["enabled"]}`, 200, `"name":"exports"`)
+}

@@ -64,6 +64,11 @@ func (m modelSinks) Open(ctx context.Context, s *messages.Sink) (sink.Target, er
 	return sink.Open(ctx, s, func(name string) (string, error) { return m.node.secrets.Secret(ctx, name) })
 }
 
+func (m modelSinks) CheckOwner(id string) error {
+	denied, err := replica.Read(m.node.model, func(view kv.View) error { return checkSinkOwner(view, id) })
+	return errors.Join(err, denied)
+}
+
 func (m modelSinks) SecretVersion(name string) uint64 {
 	if name == "" {
 		return 0

@@ -200,7 +200,7 @@ var Socket = []Setting{
 	{Name: "per", Field: "socket.per", Form: messages.SettingOptions_TEXT, Topic: "Limits per key", InCode: true,
 		Help: "group calls by the value of this argument, such as customer or order.customer. The groups take turns, so that one customer's backlog does not block the others"},
 	{Name: "key_concurrency", Field: "socket.key_concurrency", Form: messages.SettingOptions_NUMBER, Aliases: []string{"concurrency"}, Default: "0", Topic: "Limits per key", InCode: true,
-		Help: "maximum number of calls in progress for each value of the argument named by --per; 0 means no limit"},
+		Help: "maximum number of calls in progress for each value of the argument named by --per; 0 means no limit, but 1 if busy is join or replace, or with debounce or cache"},
 	{Name: "key_rate", Field: "socket.key_rate", Form: messages.SettingOptions_RATE, None: "0", Topic: "Limits per key", InCode: true,
 		Help: "maximum call rate for each value of the argument named by --per, such as 10/s; 0 means no limit"},
 	{Name: "max_waiting", Field: "socket.max_waiting", Form: messages.SettingOptions_NUMBER, Default: "0", Topic: "Limits per key", Wide: true, InCode: true,

@@ -34,7 +34,7 @@ func (c *check) gate(s *Socket, arrivals []*messages.Arrival) {
 		switch {
 		case set == nil:
 			continue
-		case allCancelled(set):
+		case isGivenUp(set):
 			c.dropped(s, set)
 			continue
 		case slices.ContainsFunc(set, isPlaceholder):

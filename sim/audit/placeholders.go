@@ -58,23 +58,47 @@ func (c *check) placeholders(r Records) {
 	}
 }
 
+// isBehindGate reports whether a socket's results reach an input through another gate. That gate chooses
+// the origin of the placeholders that it passes on.
+func (p Plan) isBehindGate(source *Socket, a *messages.Arrival, seen map[string]bool) bool {
+	for _, plug := range source.Plugs {
+		if plug.Type != "RESULT" || seen[plug.ID] {
+			continue
+		}
+		seen[plug.ID] = true
+		target := p[plug.Target]
+		passesOn := len(target.Inputs) > 1 && (target.byRun(plug.Argument) || a.Placeholder.Dropped)
+		if passesOn && slices.Contains(p.inputsAfter(target, map[string]bool{}), standIn{socket: a.Socket, input: a.Input}) || p.isBehindGate(target, a, seen) {
+			return true
+		}
+	}
+	return false
+}
+
 // missed reports whether a placeholder stands for a call whose result would have reached its input.
 func (c *check) missed(a *messages.Arrival) bool {
 	m := c.calls[messages.CallIDFrom(a.Placeholder.Call)]
-	return m != nil && m.State > messages.CallState_FINISHED && origin(m) == string(a.Replaces) &&
+	if m == nil || m.State <= messages.CallState_FINISHED {
+		return false
+	}
+	return c.plan.isBehindGate(c.plan[m.Socket], a, map[string]bool{}) || origin(m) == string(a.Replaces) &&
 		slices.Contains(c.plan.inputsAfter(c.plan[m.Socket], map[string]bool{}), standIn{socket: a.Socket, input: a.Input})
 }
 
-// allCancelled reports whether a set has only the placeholders of cancelled calls.
-func allCancelled(set []*messages.Arrival) bool {
-	return !slices.ContainsFunc(set, func(a *messages.Arrival) bool { return a.Placeholder.GetState() != messages.CallState_CANCELLED })
+// isGivenUp reports whether a set has a dropped placeholder, or only the placeholders of cancelled calls.
+func isGivenUp(set []*messages.Arrival) bool {
+	return slices.ContainsFunc(set, func(a *messages.Arrival) bool { return a.Placeholder.GetDropped() }) ||
+		!slices.ContainsFunc(set, func(a *messages.Arrival) bool { return a.Placeholder.GetState() != messages.CallState_CANCELLED })
 }
 
 // dropped checks that a set has left its gate without a call.
 func (c *check) dropped(s *Socket, set []*messages.Arrival) {
 	for _, a := range set {
-		if a.State != messages.ArrivalState_ARRIVAL_CANCELLED {
-			c.say("placeholder %s at %s for %s is %s; all its partners were cancelled", messages.CallIDFrom(a.Id), s.Name, a.Input, a.State)
+		switch {
+		case isPlaceholder(a) && a.State != messages.ArrivalState_ARRIVAL_CANCELLED:
+			c.say("placeholder %s at %s for %s is %s; all its partners were cancelled, or it was dropped", messages.CallIDFrom(a.Id), s.Name, a.Input, a.State)
+		case !isPlaceholder(a) && a.State != messages.ArrivalState_ARRIVAL_DEAD:
+			c.say("message %s at %s for %s is %s; its partner was dropped", messages.CallIDFrom(a.Id), s.Name, a.Input, a.State)
 		}
 	}
 }

@@ -70,6 +70,10 @@ func TestRecoveryFromAQuorumOfDisksLosesNothing(t *testing.T) {
 	hasWords(t, typeAll(t, left, steps), "2 of 3")
 	start(t, stale)
 	awaitReady(t, left, 0)
+	if !networkOf(t, stale).GetPaused() {
+		t.Error("the recovered network is not paused")
+	}
+	typeIn(t, left, "flowcli network resume")
 	succeeds(t, ledger.At(left).Check(t.Context(), "TEXT:"))
 }
 

@@ -231,6 +231,7 @@ func TestRunbookOfALostPartition(t *testing.T) {
 	left := &Network{Bin: w.Bin, Dir: w.Dir, Nodes: w.Nodes[:1]}
 	start(t, a)
 	awaitReady(t, left, 0)
+	typeIn(t, left, "flowcli network resume")
 	succeeds(t, kept.At(left).Check(t.Context(), "TEXT:"))
 	hasWords(t, try(t, left, a.Address(), "", "workflow", "show", workflow).Stdout, "lost with partition 2")
 	typeIn(t, left, "flowcli proc resume lost."+sample)

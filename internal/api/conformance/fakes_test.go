@@ -55,8 +55,8 @@ type fakeExpressions struct{}
 
 func (fakeExpressions) Uses(_, text string) ([]tree.Use, error) { return []tree.Use{{Name: text}}, nil }
 
-func (fakeExpressions) Preview(_ context.Context, p *tree.Program, variables map[string]json.RawMessage, _ string) ([]byte, []string, error) {
-	return fmt.Appendf(nil, "%s %s", p.Key, variables[p.Expressions[0].Text]), nil, nil
+func (fakeExpressions) Preview(_ context.Context, p *tree.Program, variables map[string]json.RawMessage, _ string) ([]byte, error) {
+	return fmt.Appendf(nil, "%s %s", p.Key, variables[p.Expressions[0].Text]), nil
 }
 
 type fakeHistory struct{ *apitest.Server }

@@ -37,7 +37,7 @@ func (o *Service) BackfillSchedule(ctx context.Context, request *connect.Request
 		}
 		response := &messages.BackfillScheduleResponse{Ticks: int32(len(ticks))}
 		for some := range slices.Chunk(ticks, min(messages.MaxTicks, maxBackfillBytes/(1+schedules.TickArguments(s.Call, 0).Inline()))) {
-			result, err := o.backfill(ctx, r.socket.Partition, &messages.Backfill{Socket: r.socket.ID, Name: m.Name, Call: s.Call, Ticks: some, Failed: m.Failed})
+			result, err := o.backfill(ctx, r.socket.Partition, &messages.Backfill{Socket: r.socket.ID, Name: m.Name, Call: s.Call, Ticks: some, Failed: m.Failed, Force: m.Force})
 			if err == nil && response.Calls == 0 && result.Calls > 0 { // the calls name the schedule's owner
 				err = o.auditSchedule(ctx, r, s, "backfilled")
 			}

@@ -55,6 +55,9 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	}
 	if revokes {
 		response.Unconfirmed = o.guard.Confirm(ctx)
+		if update, isUpdate := command.(*messages.Update); isUpdate && response.Object.GetUser() != nil && !slices.Contains(update.Fields, "user.password_hash") {
+			response.Related = o.activeObjects(ctx, changed.Object, position)
+		}
 	}
 	response.Pending = !o.acks.wait(ctx, position, changed.GetDeliveries())
 	for _, user := range deleted {

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/compose"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -62,6 +63,18 @@ func (o *Service) checkUserDeletions(ctx context.Context, command proto.Message)
 		}
 	}
 	return users, nil
+}
+
+// activeObjects returns the objects that act for a user after a change. The change is already stored, and may
+// have ended the caller's own access, so a failed read returns none.
+func (o *Service) activeObjects(ctx context.Context, user *messages.Object, after *messages.Position) (shown []*messages.Object) {
+	_ = o.reads.Latest(ctx, after, func(view kv.View, _ uint64) error {
+		for _, active := range model.ActiveObjects(view, user) {
+			shown = append(shown, compose.Shown(active))
+		}
+		return nil
+	})
+	return shown
 }
 
 func userDeletions(command proto.Message) (all []*messages.Delete) {

@@ -16,7 +16,7 @@ type Expressions interface {
 	// Uses is a tree.Parser.
 	Uses(key, text string) ([]tree.Use, error)
 	// Preview evaluates a program. If an expression fails, the error is a *tree.ExpressionError.
-	Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) (result []byte, warnings []string, err error)
+	Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) ([]byte, error)
 }
 
 // Evaluator provides the socket that evaluates the expressions of running workflows.

@@ -55,7 +55,7 @@ func (w *Workflows) Evaluate(ctx context.Context, request *connect.Request[messa
 	read, err := usedVariables(variables, uses)
 	if err == nil {
 		var value []byte
-		value, response.Warnings, err = w.Expressions.Preview(ctx, &tree.Program{Key: key, Expressions: []tree.Expression{{Field: key, Text: m.Expression}}, ExactDivision: true}, read, run)
+		value, err = w.Expressions.Preview(ctx, &tree.Program{Key: key, Expressions: []tree.Expression{{Field: key, Text: m.Expression}}, ExactDivision: true}, read, run)
 		if response.Value = string(value); key == string(tree.KindSwitch) { // the result is the index of the true condition
 			response.Value = map[string]string{"0": "true", "1": "false"}[response.Value]
 		}

@@ -50,9 +50,8 @@ type previewRequest struct {
 }
 
 type previewResponse struct {
-	Result   string
-	Failed   *tree.ExpressionError
-	Warnings []string
+	Result string
+	Failed *tree.ExpressionError
 }
 
 // Expressions parses expressions for the API, and evaluates previews of them.
@@ -73,20 +72,20 @@ func (x *Expressions) Uses(key, text string) ([]tree.Use, error) { return x.engi
 
 // Preview evaluates a program in a new process, so that no expression can stall the node or exhaust
 // its memory. If an expression fails, the error is a *tree.ExpressionError.
-func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) (result []byte, warnings []string, err error) {
+func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) ([]byte, error) {
 	if len(x.command) == 1 {
-		return nil, nil, messages.Errorf(messages.Invalid, "preview expression", "", "an embedded server cannot start the process that evaluates expressions").
+		return nil, messages.Errorf(messages.Invalid, "preview expression", "", "an embedded server cannot start the process that evaluates expressions").
 			WithHint("test the expression in a workflow, which needs a worker node")
 	}
 	request, err := json.Marshal(previewRequest{p, variables, run})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	select {
 	case x.running <- struct{}{}:
 		defer func() { <-x.running }()
 	case <-ctx.Done():
-		return nil, nil, ctx.Err()
+		return nil, ctx.Err()
 	}
 	limited, cancel := context.WithTimeout(ctx, messages.EvaluatorTimeLimit)
 	defer cancel()
@@ -96,21 +95,21 @@ func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables ma
 	var response previewResponse
 	switch _, exited := errors.AsType[*exec.ExitError](err); {
 	case ctx.Err() != nil:
-		return nil, nil, ctx.Err()
+		return nil, ctx.Err()
 	case err != nil && limited.Err() != nil:
-		return nil, nil, &tree.ExpressionError{Field: p.Key, Reason: fmt.Sprintf("the expression needs too much time (limit %v); move the work into a function", messages.EvaluatorTimeLimit)}
+		return nil, &tree.ExpressionError{Field: p.Key, Reason: fmt.Sprintf("the expression needs too much time (limit %v); move the work into a function", messages.EvaluatorTimeLimit)}
 	case exited:
-		return nil, nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
+		return nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
 	case err != nil:
-		return nil, nil, fmt.Errorf("cannot start the process that evaluates workflow expressions: %w", err)
+		return nil, fmt.Errorf("cannot start the process that evaluates workflow expressions: %w", err)
 	}
 	if err := json.Unmarshal(out, &response); err != nil {
-		return nil, nil, fmt.Errorf("internal error: cannot read the result of a workflow expression: %w", err)
+		return nil, fmt.Errorf("internal error: cannot read the result of a workflow expression: %w", err)
 	}
 	if response.Failed != nil {
-		return nil, response.Warnings, response.Failed
+		return nil, response.Failed
 	}
-	return []byte(response.Result), response.Warnings, nil
+	return []byte(response.Result), nil
 }
 
 func servePreview(in io.Reader, out io.Writer) error {
@@ -123,7 +122,6 @@ func servePreview(in io.Reader, out io.Writer) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), evaluationTimeout)
 	defer cancel()
-	var warnings []string
-	result, failed := expr.New().Evaluate(expr.WithWarnings(ctx, &warnings), request.Program, request.Variables, request.Run)
-	return json.NewEncoder(out).Encode(previewResponse{string(result), failed, warnings})
+	result, failed := expr.New().Evaluate(ctx, request.Program, request.Variables, request.Run)
+	return json.NewEncoder(out).Encode(previewResponse{string(result), failed})
 }

@@ -85,7 +85,7 @@ func (h *service) fetchPages(ctx context.Context, c *call, args httpArguments, r
 
 // compile checks the expressions before the first request is sent.
 func (p *pager) compile() error {
-	p.program = tree.Program{Key: tree.KeyWith, Expressions: []tree.Expression{{Field: "items", Text: cmp.Or(p.args.Items, "page.body")}}}
+	p.program = tree.Program{Key: tree.KeyWith, Expressions: []tree.Expression{{Field: "items", Text: cmp.Or(p.args.Items, "page.body")}}, ExactDivision: true}
 	if p.args.Paginate == "cursor" {
 		p.program.Expressions = append(p.program.Expressions, tree.Expression{Field: "cursor", Text: p.args.Cursor})
 	}

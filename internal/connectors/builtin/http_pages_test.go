@@ -98,6 +98,8 @@ func TestPagesFollowACursor(t *testing.T) {
 	c.want("request", pages+`"query": {"n": 1}, "cursor": "page.number < 2 ? dyn(page.number + 1) : null", "cursor_param": "n"}`, `["n=1  k","n=2  k-2"]`)
 	c.want("request", pages+`"method": "POST", "body": {"q": 1}, "cursor": "page.body.?next", "cursor_in": "body", "cursor_param": "variables.after"}`, `"{q:1,variables:{after:a+b=}} k-2"]`)
 	c.want("request", pages+`"cursor": "page.body.next", "cursor_param": "after"}`, "expression: page 2: cursor, column 10: no such key: next; if the last page lacks a field")
+	c.want("request", pages+`"cursor": "page.number < 150 / 100 ? dyn(2) : null", "cursor_param": "n"}`, "has a remainder")
+	c.want("request", pages+`"query": {"n": 1}, "cursor": "page.number < 200 / 100 ? dyn(2) : null", "cursor_param": "n"}`, `["n=1  k","n=2  k-2"]`)
 	c.want("request", pages+`"cursor": "page.number"}`, "the cursor is not a URL; set cursor_param")
 }
 

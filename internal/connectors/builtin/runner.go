@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/elasticcode/flow/internal/connectors/expr"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -146,9 +145,8 @@ func (r *runner) next(ctx context.Context) (err error) {
 		return err
 	}
 	started := time.Now()
-	var warnings []string
-	result, err := r.run(expr.WithWarnings(ctx, &warnings), f.body)
-	r.answer(started, result, warnings, err)
+	result, err := r.run(ctx, f.body)
+	r.answer(started, result, err)
 	return nil
 }
 
@@ -205,24 +203,18 @@ func encode(value any) ([]byte, error) {
 }
 
 // answer reports the end of the running call.
-func (r *runner) answer(started time.Time, result []byte, warnings []string, err error) {
+func (r *runner) answer(started time.Time, result []byte, err error) {
 	head := bytes.Join([][]byte{{0}, uint64Bytes(r.seq), uint64Bytes(uint64(started.UnixNano())), uint64Bytes(uint64(time.Now().UnixNano()))}, nil)
-	if err == nil && len(warnings) == 0 {
+	if err == nil {
 		r.write(frameResult, head, result)
 		return
 	}
-	// The texts are the result or the retry delay, the log, the type, the message, the traceback, and two outputs.
-	texts, outcome := [7]string{0: string(result)}, messages.Outcome_OK
-	if err != nil {
-		f := failureOf(err)
-		texts = [7]string{0: strconv.FormatInt(f.after.Milliseconds(), 10), 2: f.kind, 3: f.message}
-		outcome = messages.Outcome_BAD_RESULT // which is never retried
-		if f.retry {
-			outcome = messages.Outcome_EXCEPTION
-		}
-	}
-	for _, warning := range warnings {
-		texts[1] += "warning: " + warning + "\n"
+	f := failureOf(err)
+	// The texts are the retry delay, the log, the type, the message, the traceback, and two outputs.
+	texts := [7]string{0: strconv.FormatInt(f.after.Milliseconds(), 10), 2: f.kind, 3: f.message}
+	outcome := messages.Outcome_BAD_RESULT // which is never retried
+	if f.retry {
+		outcome = messages.Outcome_EXCEPTION
 	}
 	head = append(head, byte(outcome))
 	for _, text := range texts {

@@ -45,8 +45,7 @@ type Engine struct {
 
 	// CEL passes no context to a function, so evaluations run one at a time.
 	evaluating    sync.Mutex
-	warnings      *[]string // of the running evaluation; may be nil
-	exactDivision bool      // of the running evaluation
+	exactDivision bool // of the running evaluation
 }
 
 // New returns an Engine for the expressions of workflows. It sets up CEL on first use.

@@ -25,15 +25,15 @@ const (
 var errTooManyFields = fmt.Errorf("the text has too many fields (limit %d)", maxCSVFields)
 
 // decodeCSV implements csv.decode.
-func (e *Engine) decodeCSV(args ...ref.Val) ref.Val {
-	rows, err := csvRows(args, e.warn)
+func decodeCSV(args ...ref.Val) ref.Val {
+	rows, err := csvRows(args)
 	if err != nil {
 		return types.NewErr("csv.decode: %v", err)
 	}
 	return types.NewRefValList(types.DefaultTypeAdapter, rows)
 }
 
-func csvRows(args []ref.Val, warn func(string)) ([]ref.Val, error) {
+func csvRows(args []ref.Val) ([]ref.Val, error) {
 	options, err := csvOptionsOf(args[1:], "delimiter", "header", "skip", "encoding")
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func csvRows(args []ref.Val, warn func(string)) ([]ref.Val, error) {
 	if line, sure := r.headerBelowTitle(); sure && options.header && (options.skip > 0 || !options.hasSkip) {
 		return nil, fmt.Errorf(`the header seems to be on line %d, below a title or comment; set the option {"skip": %d}, or a delimiter`, line, line-1)
 	} else if line > 0 && options.header && !options.hasSkip {
-		warn(fmt.Sprintf(`csv.decode: the first row was read as the header, but may be a title above a header on line %d; set the option {"skip": %d}, or {"skip": 0} if the result is right`, line, line-1))
+		return nil, fmt.Errorf(`the first row may be a title above a header on line %d; set the option {"skip": %d}, or {"skip": 0} if the first row is the header`, line, line-1)
 	}
 	records, err := r.read(-1)
 	if err != nil {

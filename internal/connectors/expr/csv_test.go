@@ -133,7 +133,7 @@ func TestCSVHandlesAHundredThousandRows(t *testing.T) {
 	}
 }
 
-func TestAPossibleTitleIsTheHeaderAndGetsAWarning(t *testing.T) {
+func TestAPossibleTitleNeedsTheOptionSkip(t *testing.T) {
 	for text, want := range map[string]string{
 		"March sales,,\r\n,,\r\nid,name,amount\r\n1,Ada,12.50": "line 3",
 		"Sales;March;\nid;name;amount\n1;Ada;2":                "line 2",
@@ -149,21 +149,19 @@ func TestAPossibleTitleIsTheHeaderAndGetsAWarning(t *testing.T) {
 		",a\nx,y":                                              "",
 		"a,b,\n1,2,3":                                          "",
 	} {
-		var warnings []string
-		ctx := expr.WithWarnings(t.Context(), &warnings)
-		confirmed := evaluate(ctx, "value", `csv.decode(prev, {"skip": 0})`, jsonOf(text))
-		if confirmed[0] != '[' || warnings != nil {
-			t.Errorf("%q with skip: got %s, %q", text, confirmed, warnings)
+		confirmed := evaluate(t.Context(), "value", `csv.decode(prev, {"skip": 0})`, jsonOf(text))
+		if confirmed[0] != '[' {
+			t.Errorf("%q with skip: got %s", text, confirmed)
 		}
-		got := evaluate(ctx, "value", "[1, 2].map(i, csv.decode(prev))[0]", jsonOf(text))
-		if got != confirmed || len(warnings) != min(len(want), 1) || !strings.Contains(strings.Join(warnings, ""), want) {
-			t.Errorf("%q: got %s, %q, want %q", text, got, warnings, want)
+		got := evaluate(t.Context(), "value", "csv.decode(prev)", jsonOf(text))
+		if want == "" && got != confirmed || want != "" && !strings.Contains(got, "may be a title above a header on "+want) {
+			t.Errorf("%q: got %s, want %q", text, got, want)
 		}
 	}
 }
 
 func TestOneColumnCanHaveValuesWithCommas(t *testing.T) {
-	if got := evaluate(t.Context(), "value", "csv.decode(prev)", `"address\nMain St,north\nElm St,12"`); got != `[{"address":"Main St,north"},{"address":"Elm St,12"}]` {
+	if got := evaluate(t.Context(), "value", `csv.decode(prev, {"skip": 0})`, `"address\nMain St,north\nElm St,12"`); got != `[{"address":"Main St,north"},{"address":"Elm St,12"}]` {
 		t.Errorf("got %s", got)
 	}
 }

@@ -45,7 +45,6 @@ type evaluation struct {
 func (e *Engine) Evaluate(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) ([]byte, *tree.ExpressionError) {
 	e.evaluating.Lock()
 	defer e.evaluating.Unlock()
-	e.warnings, _ = ctx.Value(warningsKey{}).(*[]string)
 	e.exactDivision = p.ExactDivision
 	r := &evaluation{Engine: e, ctx: ctx}
 	if err := r.bind(variables, run); err != nil {

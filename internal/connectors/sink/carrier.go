@@ -31,6 +31,8 @@ type Sinks interface {
 	All() []*messages.Object
 	Changed() <-chan struct{} // closed at the next change
 	Open(ctx context.Context, s *messages.Sink) (Target, error)
+	// CheckOwner returns an error if the owner of the sink with an ID may not receive calls now.
+	CheckOwner(id string) error
 	// SecretVersion returns a number that changes whenever a secret does. It is 0 for an unknown name.
 	SecretVersion(name string) uint64
 	// Call sends a socket sink's call, and returns when the call is durable. The error wraps
@@ -114,7 +116,7 @@ func (c *Carrier) reconcile(ctx context.Context, streams map[string]*stream) {
 		there[o.Id] = true
 		secretVersion := c.sinks.SecretVersion(o.GetSink().GetSecret())
 		if s := streams[o.Id]; s != nil {
-			if proto.Equal(s.sink.GetSink(), o.GetSink()) && s.secretVersion == secretVersion {
+			if proto.Equal(s.sink.GetSink(), o.GetSink()) && s.sink.Owner == o.Owner && s.secretVersion == secretVersion {
 				continue
 			}
 			s.stop()

@@ -140,6 +140,8 @@ func (s *place) All() []*messages.Object {
 func (s *place) Changed() <-chan struct{} { return s.changed }
 func (s *place) Close() error             { return nil }
 
+func (s *place) CheckOwner(string) error { return nil }
+
 func (s *place) SecretVersion(string) uint64 { return 0 }
 
 func (s *place) Call(context.Context, SocketCall) error { return errors.New("not a socket sink") }

@@ -52,6 +52,8 @@ func newHookWorld(t *testing.T, seed uint64) *hookWorld {
 func (w *hookWorld) All() []*messages.Object  { return w.sinks }
 func (w *hookWorld) Changed() <-chan struct{} { return nil }
 
+func (w *hookWorld) CheckOwner(string) error { return nil }
+
 func (w *hookWorld) SecretVersion(string) uint64 { return 0 }
 
 func (w *hookWorld) Open(context.Context, *messages.Sink) (Target, error) {

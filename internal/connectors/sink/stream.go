@@ -238,6 +238,9 @@ func (s *stream) write(ctx context.Context, calls []*messages.Call) error {
 	if len(calls) == 0 {
 		return nil
 	}
+	if err := s.sinks.CheckOwner(s.sink.Id); err != nil {
+		return err
+	}
 	began := time.Now()
 	reading, stop := timeout.After(ctx, writeLimit)
 	defer stop()

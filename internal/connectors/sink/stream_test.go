@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,6 +25,8 @@ type recorder struct {
 	events  []string
 	batches [][]*messages.Call
 	write   func() error // runs during the next write
+
+	isDenied atomic.Bool // the sink's owner has lost access
 }
 
 func newRecorder(to string) *recorder { return &recorder{to: to, changed: make(chan struct{})} }
@@ -58,6 +61,13 @@ func (r *recorder) All() []*messages.Object {
 		return nil
 	}
 	return []*messages.Object{{Id: "S", Spec: &messages.Object_Sink{Sink: &messages.Sink{To: r.to}}}}
+}
+
+func (r *recorder) CheckOwner(string) error {
+	if r.isDenied.Load() {
+		return errors.New("the owner is disabled")
+	}
+	return nil
 }
 
 func (r *recorder) SecretVersion(string) uint64 { return 0 }
@@ -124,6 +134,20 @@ func TestCallsGoOnlyToTheCurrentAddress(t *testing.T) {
 		r.expect(t, `close new`)
 		p.end(t, "A", "4")
 		r.expect(t, ``)
+	})
+}
+
+func TestCallsWaitWhileTheOwnerHasNoAccess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, r := newPartition(t, 1), newRecorder("out")
+		defer p.lead(r)()
+		p.end(t, "A", "1")
+		r.expect(t, `open out, "1" to out`)
+		r.isDenied.Store(true)
+		p.end(t, "A", "2")
+		r.expect(t, `close out`)
+		r.isDenied.Store(false)
+		r.expect(t, `open out, "2" to out`)
 	})
 }
 

@@ -80,7 +80,7 @@ func TestBoundaryFollowsTheConfiguration(t *testing.T) {
 		if (b.Exit != nil) != owns {
 			t.Errorf("the node owns its process: %t, and can end it: %t", owns, !owns)
 		}
-		if _, _, err := b.Expressions.Preview(t.Context(), nil, nil, ""); strings.Contains(fmt.Sprint(err), "embedded server cannot") == owns {
+		if _, err := b.Expressions.Preview(t.Context(), nil, nil, ""); strings.Contains(fmt.Sprint(err), "embedded server cannot") == owns {
 			t.Errorf("the node owns its process: %t, and a preview returns %v", owns, err)
 		}
 		if err := b.KV.Close(); err != nil {

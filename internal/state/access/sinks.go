@@ -41,3 +41,15 @@ func sinkSecretRemoval(m *messages.UpdateRequest) []Need {
 	}
 	return nil
 }
+
+// CannotExport returns why a user's sinks must not receive calls, or "". roles has the custom roles by name.
+func CannotExport(user *messages.Object, roles map[string]*messages.Role) string {
+	if !user.Enabled {
+		return user.Name + " is disabled"
+	}
+	u := User{Name: user.Name, Grants: GrantsOf(user.GetUser(), roles), Revoked: Grants(user.GetUser().GetRevoked())}
+	if ok, _ := u.Has(readSocket); !ok {
+		return user.Name + " lacks " + string(readSocket) + " on everything"
+	}
+	return ""
+}

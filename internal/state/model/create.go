@@ -72,6 +72,9 @@ func (c *change) Create(m *messages.Create) *messages.Error {
 		}
 		return c.CreateProcessor(op, fresh, m.Functions)
 	}
+	if t := fresh.GetJoinToken(); t != nil {
+		t.Parent = pools.ParentToken(c, m.By)
+	}
 	if displaced != nil {
 		expectations.Abandon(c, displaced, expectations.TakenByOther)
 		defer c.LeaveQueue(displaced.GetSocket().Queue) // the new socket may use the same queue

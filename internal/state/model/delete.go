@@ -61,6 +61,7 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 		}
 	case messages.Kind_KIND_TOKEN:
 		c.Remove(o)
+		c.revokeJoinTokens()
 	case messages.Kind_KIND_JOIN_TOKEN:
 		pools.DeleteJoinToken(c, o)
 		c.Place()
@@ -92,6 +93,14 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 	}
 	c.reply.Object = o
 	return nil
+}
+
+// revokeJoinTokens deletes the join tokens that deleted tokens have created.
+func (c *change) revokeJoinTokens() {
+	if deleted := pools.DeleteOrphanedJoinTokens(c); len(deleted) > 0 {
+		c.reply.Objects = append(c.reply.Objects, deleted...)
+		c.Place()
+	}
 }
 
 // CheckUnplugged refuses to delete what plugs need, unless by force.

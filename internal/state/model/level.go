@@ -100,6 +100,7 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	for _, socket := range store.All(c, messages.Kind_KIND_SOCKET) {
 		if mailboxes.UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || storage.KeepBytes(c, socket.GetSocket()) != 0 || // stored and ignored until now
 			socket.GetSocket().Alone && m.Level >= messages.LevelConcurrency || mailboxes.UsesStalls(socket) && mailboxes.HasStalls(c) || IsWebhook(c, socket) ||
+			mailboxes.DebouncesSerially(c, socket.GetSocket()) ||
 			m.Level >= messages.LevelRollouts && store.Load(c, messages.Kind_KIND_TASK, socket.GetSocket().Task).GetTask().GetRetired() {
 			c.ConfigureSocket(socket)
 		}

@@ -110,8 +110,11 @@ func (c *change) UpdateObject(op string, o *messages.Object, m *messages.Update)
 		if was := o.GetSocket().GetQueue(); was != fresh.GetSocket().GetQueue() {
 			c.Unbind(was, o.Id)
 		}
+		c.adoptSink(fresh, m)
 		c.Save(fresh)
-		accounts.EndLogins(c, o, fresh, m.By)
+		if accounts.EndLogins(c, o, fresh, m.By); o.Kind == messages.Kind_KIND_USER {
+			c.revokeJoinTokens()
+		}
 		if !secrets.KeepsValue(c, o, fresh) {
 			c.Configure(fresh)
 		}

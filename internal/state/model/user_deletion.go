@@ -47,6 +47,7 @@ func (c *change) deleteUser(op string, user *messages.Object, m *messages.Delete
 		c.stopObjects(active)
 	}
 	c.removeReferring(store.ReferenceTo(user), messages.Kind_KIND_TOKEN)
+	c.revokeJoinTokens()
 	c.Remove(user)
 	return nil
 }
@@ -124,6 +125,9 @@ func (c *change) transferObjects(op string, user *messages.Object, to string) *m
 	}
 	for _, o := range ownedBy(c, user, transferable...) {
 		o.Owner, o.Transferred = successor.Name, c.now
+		if t := o.GetJoinToken(); t != nil {
+			t.Parent = "" // it is deleted with the user
+		}
 		c.Save(o)
 		switch o.Kind {
 		case messages.Kind_KIND_TASK, messages.Kind_KIND_ARGUMENT, messages.Kind_KIND_DEPLOYMENT, messages.Kind_KIND_WORKER:

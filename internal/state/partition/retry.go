@@ -13,8 +13,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// retryNow ends the retry delay or the stall of a call. For a durable call, it does so for the steps among its oldest
-// open children, because the list of a socket's calls does not include steps.
+// retryNow ends the retry delay or the stall of a call. For a durable call, it does so for the steps among its open
+// children, because the list of a socket's calls does not include steps.
 func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(m.Call)
 	place, ok := call.Find(ctx.Tx, id)
@@ -28,7 +28,11 @@ func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messa
 	note = strings.TrimSpace(note + workflows.By(m.By))
 	retried := retry(ctx, call.At(ctx.Tx, place), note)
 	if h, ok := journal.Load(ctx.Tx, place.Seq); ok {
-		for _, child := range h.Children(ctx.Tx, 0, apply.MaxWork) {
+		limit := apply.MaxWork
+		if ctx.Partition.Level >= messages.Level080 {
+			limit = messages.MaxJournalEntries // all of them, so that the reply covers every step
+		}
+		for _, child := range h.Children(ctx.Tx, 0, limit) {
 			if at, ok := call.Find(ctx.Tx, child.ID); ok {
 				if step := call.At(ctx.Tx, at); step.Kind.IsStep() && retry(ctx, step, note) {
 					retried = true

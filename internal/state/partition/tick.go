@@ -129,6 +129,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return calls.RequeueLimited(ctx, t, budget)
 	case timer.MissingMethod:
 		return calls.SweepMethod(ctx, t, budget)
+	case timer.Replace:
+		return calls.ContinueReplacing(ctx, t, budget)
 	case timer.Followers:
 		return calls.EndFollowers(ctx, t, budget)
 	case timer.ForceSteps:

@@ -107,6 +107,7 @@ class Runner {
     };
     worker.sender = () => senderOf(this);
     worker.warnOfLostTags = () => reportUncertainTags(this);
+    worker.isStrict = () => Boolean(this.hello.strict);
     worker.scope = () => origin.getStore()?.scope;
     worker.sendsUndefinedAsNull = () => {
       const { scope, execution } = origin.getStore() ?? {};

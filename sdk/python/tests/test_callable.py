@@ -116,9 +116,10 @@ class Callable(Deployment):
         self.assertRaisesRegex(RemoteError, r"readings\[1\].unit", device.read, 1)
         self.assertEqual(device.clear(), [])
 
-    def test_a_run_and_a_preview_show_the_warning_of_an_expression(self) -> None:
+    def test_a_run_and_a_preview_refuse_a_possible_title(self) -> None:
         self.commit({"read.yaml": "map: {value: item.Sales}\nover: csv.decode(input)\n"})
         self.flowcli("workflow", "save", "read.yaml", "--name", "saved")
         for command in (("run", "read.yaml"), ("run", "saved"), ("eval", "csv.decode(input).map(row, row.Sales)")):
             done = self.cli("workflow", *command, "--input", r'"Sales,\nid,name\n1,Ada"')
-            self.assertEqual((done.stdout, done.stderr.count("header on line 2")), ('["id","1"]\n', 1), done.stderr)
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            self.assertIn("header on line 2", done.stderr)

@@ -31,6 +31,12 @@ class Meter:
     def read(self):
         self.days.append(this_call().tick.day)
 
+    def plan(self):
+        Socket("shop.report").schedules.set("never", interval=1, args=["x"])
+
+    def planned(self):
+        return len(list(Socket("shop.report").schedules))
+
 @durable
 async def subscribe():
     Socket("shop.report").schedules.set("never", interval=1, args=["x"])
@@ -102,6 +108,8 @@ class OnANode(Deployment):
         self.assertRaisesRegex(Refused, "must be a list", schedules.set, "a", cron=RARELY, args="acme")
         self.assertRaisesRegex(Refused, "large binary", schedules.set, "a", cron=RARELY, args=[bytes(1 << 20)])
         self.assertRaisesRegex(RemoteError, "cannot use schedules", Socket("many.subscribe").run)
+        self.assertRaisesRegex(RemoteError, "a method cannot change schedules", Actor("many.Meter", "m").plan)
+        self.assertEqual(Actor("many.Meter", "m").planned(), 1002)
         self.assertIn("missing schedule name", self.flowcli("schedule", "set", "many.report", "--interval", "1d", fails=True))
 
 

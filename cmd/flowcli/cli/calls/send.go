@@ -105,7 +105,6 @@ func Send(ctx context.Context, c *cli.CLI, request *messages.RunRequest, f *RunF
 	if ended.Duplicate {
 		NoteDuplicate(c, f.ID, "call "+ended.Id)
 	}
-	printExpressionWarnings(ctx, c, net, request, ended)
 	if f.follow {
 		limit := f.Timeout.Value
 		if limit > 0 {

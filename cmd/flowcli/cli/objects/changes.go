@@ -23,6 +23,9 @@ func PrintChange(c *cli.CLI, action string, r *messages.ObjectResponse) error {
 		c.Notef("%s %s: the change is saved, but has not reached every node yet", r.Object.GetKind().Word(), r.Object.GetName())
 	}
 	NoteUnconfirmed(c, r.Unconfirmed)
+	if r.Object.GetUser() != nil {
+		noteActiveObjects(c, r.Object, r.Related)
+	}
 	if c.Structured() {
 		return c.WriteDocument(view.ObjectDocument(r.Object))
 	}
@@ -35,6 +38,20 @@ func PrintChange(c *cli.CLI, action string, r *messages.ObjectResponse) error {
 	}
 	_, err := fmt.Fprintln(c.Out, line)
 	return err
+}
+
+// noteActiveObjects names the objects that act for a user who has lost access.
+func noteActiveObjects(c *cli.CLI, user *messages.Object, active []*messages.Object) {
+	for _, o := range active {
+		switch o.Kind {
+		case messages.Kind_KIND_SINK:
+			c.Notef("sink %s writes only while %s is enabled and can read all sockets", o.Name, user.Name)
+		case messages.Kind_KIND_SOCKET:
+			c.Notef("the schedule of socket %s belongs to %s, and continues", o.Name, user.Name)
+		default:
+			c.Notef("%s %s belongs to %s, and continues", o.Kind.Word(), o.Name, user.Name)
+		}
+	}
 }
 
 // NoteUnconfirmed names the nodes that did not confirm the removal of a permission.

@@ -49,7 +49,7 @@ func newResume(c *cli.CLI) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resume",
 		Short: "Resume a paused network",
-		Long: `Resume a paused network, including one that was restored from a backup.
+		Long: `Resume a paused network, including one that was restored or recovered.
 
 Queued calls start running. Timeouts that elapsed during the pause take effect immediately.
 

@@ -41,7 +41,7 @@ If it is interrupted, run it again.`,
 	cmd.Flags().Var(&until, "replace-until", "also replace the actors that were last written before this past time, in UTC unless it has an offset")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show what would be imported")
 	yes := cmd.Flags().Bool("yes", false, "import even if data was erased after the export")
-	force := cmd.Flags().Bool("force", false, "also import names and values of JSON that do not fit their class")
+	force := cmd.Flags().Bool("force", false, "also import names and values of JSON that do not fit their class, and CSV cells that look like a total, a null or an escape")
 	overdue := cmd.Flags().String("overdue", "", `how to import reminders that are overdue: "fire" runs them now, and "skip" skips them (default: refuse the input)`)
 	flagvalue.Once(cmd, "replace-until")
 	var csv csvFlags

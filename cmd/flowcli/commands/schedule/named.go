@@ -113,17 +113,18 @@ func newScheduleBackfill(c *cli.CLI) *cobra.Command {
 		Long: `Create the calls of up to 10,000 past ticks, oldest first. Without a name, the command uses
 the socket's own schedule.
 
-The command skips ticks whose calls the network still remembers, so you can repeat it. It
-ignores the schedule's overlap setting.`,
+The command skips ticks that already have a call, so you can repeat it. It fails at a tick whose
+call may have been dropped by retention. It ignores the schedule's overlap setting.`,
 		Example: "flowcli schedule backfill shop.report acme --since 2026-12-01 --until 2026-12-08",
 	}
 	since, until := &flagvalue.Since{Now: c.Now}, &flagvalue.Since{Now: c.Now}
 	cmd.Flags().Var(since, "since", "start of the period, inclusive: a duration such as 7d, or a UTC timestamp such as 2026-01-31")
 	cmd.Flags().Var(until, "until", "end of the period, exclusive, in the same forms as --since (default now)")
 	failed := cmd.Flags().Bool("failed", false, "also rerun the ticks that are dead letters")
+	force := cmd.Flags().Bool("force", false, "also run the ticks that may have had a call which the network has forgotten")
 	return onSchedule(c, cmd, 1, func(ctx context.Context, net *client.Client, socket, name string) error {
 		r, err := rpc.BackfillSchedule(ctx, net,
-			&messages.BackfillScheduleRequest{Socket: socket, Name: name, Since: since.Micros(), Until: until.Micros(), Failed: *failed})
+			&messages.BackfillScheduleRequest{Socket: socket, Name: name, Since: since.Micros(), Until: until.Micros(), Failed: *failed, Force: *force})
 		if err != nil {
 			return err
 		}

@@ -28,6 +28,7 @@ type CSV struct {
 // table is a CSV file whose columns are matched to a class.
 type table struct {
 	CSV
+	force    bool // store doubtful cells as they are
 	in       *Input
 	class    *fieldtype.Class
 	warnings *warnings
@@ -54,7 +55,7 @@ func (r *run) openTable(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := &table{CSV: *r.CSV, in: r.Input, class: fieldtype.Parse(response.StateSchema, response.App), warnings: &r.warnings}
+	t := &table{CSV: *r.CSV, force: r.Force, in: r.Input, class: fieldtype.Parse(response.StateSchema, response.App), warnings: &r.warnings}
 	if t.class == nil {
 		return messages.Errorf(messages.Invalid, op, r.name, "the fields of class %s are unknown", t.Class).
 			WithHint("deploy the class with this release, or import JSON Lines")
@@ -113,8 +114,9 @@ func (t *table) eachRow(ctx context.Context, visit func(csvfile.Row) error) erro
 			return err
 		}
 		for i, cell := range row.Cells {
-			if t.header.Delimiter == '\t' && cell.HasPostgresEscape() && t.warnings.isNew("", "escape") {
-				t.warnings.print(t.place(row.Number, i) + ": backslashes are stored as they are; if this is the text format of PostgreSQL's COPY, pass --postgres-text")
+			if t.header.Delimiter == '\t' && cell.HasPostgresEscape() && !t.force {
+				return t.invalid(row.Number, i, "the cell has a backslash that may start an escape").
+					WithHint("pass --postgres-text for the text format of PostgreSQL's COPY, or --force to store backslashes as they are")
 			}
 			if t.padded && !cell.Quoted {
 				row.Cells[i].Text = strings.TrimSpace(cell.Text)
@@ -161,8 +163,8 @@ func (t *table) actor(row csvfile.Row) (*line, error) {
 		return nil, t.invalid(row.Number, t.id, "the ID %.60q has spaces around it", id.Text).WithHint("remove them, or quote the cell to keep them")
 	case roundedID.MatchString(id.Text):
 		return nil, t.invalid(row.Number, t.id, "the ID %.60q is a rounded number", id.Text).WithHint("format the column as text, and save the file again")
-	case doubtfulID.MatchString(id.Text) && t.warnings.isNew("", "ID"):
-		t.warnings.print(fmt.Sprintf("%s: %.60q becomes an actor's ID, but looks like a total or a reformatted number", t.place(row.Number, t.id), id.Text))
+	case doubtfulID.MatchString(id.Text) && !t.force:
+		return nil, t.invalid(row.Number, t.id, "the ID %.60q looks like a total or a reformatted number", id.Text).WithHint("correct the file, or pass --force to import it as it is")
 	}
 	members := make([]string, 0, len(t.columns)+len(t.class.Conversions))
 	for _, c := range t.columns {
@@ -196,14 +198,15 @@ func (t *table) convert(row csvfile.Row, c *column) (string, error) {
 	switch {
 	case err != nil:
 		return "", t.invalid(row.Number, c.position, "%.60q %v", cell.Text, err)
+	case c.KeepsText() && !cell.Quoted && (cell.Text == "NULL" || cell.Text == `\N`) && !t.force:
+		return "", t.invalid(row.Number, c.position, "%s would be stored as text, because only an empty cell is null", cell.Text).
+			WithHint("empty the cell, or quote it or pass --force to store the text")
 	case value == "" && !c.hasDefault:
 		warn("the cell is empty, and its field has no known default, so the actor may lack that field")
 	case c.IsUntyped():
 		warn("the field does not declare a single type, so this column is stored as text")
 	case c.HasUntypedItems(cell.Text):
 		warn("the field does not declare the type of its items, so they are stored as text")
-	case c.KeepsText() && !cell.Quoted && (cell.Text == "NULL" || cell.Text == `\N`):
-		warn(cell.Text + " is stored as text; only an empty cell is null")
 	case c.AssumesUTC(cell.Text):
 		warn("times without an offset are stored as UTC")
 	}

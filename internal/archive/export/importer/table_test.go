@@ -19,7 +19,7 @@ func importWithSchema(t *testing.T, text string, csv *CSV) (states []string, war
 		csv.Class, csv.ID = "s.C", "id"
 	}
 	n := &fakeNetwork{schema: accountSchema}
-	_, err = importText(t, text, n, Options{CSV: csv, Force: true, Warn: func(text string) { warnings += text + "\n" }})
+	_, err = importText(t, text, n, Options{CSV: csv, Force: csv == nil, Warn: func(text string) { warnings += text + "\n" }})
 	return n.states, warnings, err
 }
 
@@ -83,10 +83,9 @@ func TestPostgresTextIsReadOnlyOnRequest(t *testing.T) {
 	if err != nil || warnings != "" || !strings.HasPrefix(got[0], `1{"user":"\"a\nb\\n\tAA","note":null,`) || !strings.HasPrefix(got[1], `2{"user":"\\N","note":"",`) {
 		t.Errorf("got %s with the warnings %q: %v", got, warnings, err)
 	}
-	for file, warns := range map[string]bool{"id\tuser\n1\tC:\\new\n": true, "id,user\n1,C:\\new\n": false, "id\tuser\n1\t\"C:\\new\"\n": false} {
-		got, warnings, err := importWithSchema(t, file, new(CSV))
-		if err != nil || !strings.HasPrefix(got[0], `1{"user":"C:\\new"`) || strings.Contains(warnings, "--postgres-text") != warns {
-			t.Errorf("%q: got %s with the warnings %q: %v", file, got, warnings, err)
+	for _, file := range []string{"id,user\n1,C:\\new\n", "id\tuser\n1\t\"C:\\new\"\n"} {
+		if got, _, err := importWithSchema(t, file, new(CSV)); err != nil || !strings.HasPrefix(got[0], `1{"user":"C:\\new"`) {
+			t.Errorf("%q: got %s: %v", file, got, err)
 		}
 	}
 	if _, _, err := importWithSchema(t, "1\tada\n", new(CSV)); err == nil || !strings.Contains(err.Error(), "option HEADER") {
@@ -94,10 +93,22 @@ func TestPostgresTextIsReadOnlyOnRequest(t *testing.T) {
 	}
 }
 
-func TestADoubtfulIDGetsAWarning(t *testing.T) {
-	for id, want := range map[string]bool{"Total": true, "7.0": true, "7": false, "totally": false} {
-		if got, warnings, err := importWithSchema(t, "id\n"+id, new(CSV)); len(got) != 1 || strings.Contains(warnings, "row 2") != want {
-			t.Errorf("%s: got %s with the warnings %q: %v", id, got, warnings, err)
+func TestADoubtfulCellIsStoredOnlyWithForce(t *testing.T) {
+	for file, want := range map[string]string{
+		"id\n1\nTotal":              "looks like a total",
+		"id\n7.0":                   "reformatted number",
+		"id\tuser\n1\tC:\\new\n":    "--postgres-text",
+		"id,user\n1,NULL\n":         "only an empty cell is null",
+		"id,user\n1,\"NULL\"\n":     "",
+		"id,user\n7,a\ntotally,b\n": "",
+	} {
+		got, _, err := importWithSchema(t, file, new(CSV))
+		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want) || len(got) > 0) {
+			t.Errorf("%q: got %s and %v, want %q", file, got, err, want)
+		}
+		n := &fakeNetwork{schema: accountSchema}
+		if _, err := importText(t, file, n, Options{CSV: &CSV{Class: "s.C", ID: "id"}, Force: true}); err != nil || len(n.states) == 0 {
+			t.Errorf("%q with force: got %s: %v", file, n.states, err)
 		}
 	}
 }

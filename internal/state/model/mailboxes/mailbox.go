@@ -125,9 +125,18 @@ func ConfigureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSoc
 	}
 }
 
+// DebouncesSerially reports whether a debounced socket runs one call at a time for each key by default.
+// Otherwise an older call could finish last, and overwrite newer work.
+func DebouncesSerially(view kv.View, s *messages.Socket) bool {
+	return s.Debounce > 0 && s.KeyConcurrency == 0 && store.FeatureLevel(view) >= messages.Level080
+}
+
 func keyRules(view kv.View, s *messages.Socket) *messages.KeyRules {
 	rules := &messages.KeyRules{Per: s.Per, Concurrency: s.KeyConcurrency, Rate: s.KeyRate, MaxWaiting: s.MaxWaiting,
 		Busy: s.Busy, Debounce: s.Debounce, MaxWait: s.MaxWait, Cache: s.Cache}
+	if DebouncesSerially(view, s) {
+		rules.Concurrency = 1
+	}
 	name, _, nested := strings.Cut(s.Per, ".")
 	for i, o := range store.Fillable(view, s.Task) {
 		a := o.GetArgument()

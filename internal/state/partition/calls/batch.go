@@ -33,7 +33,7 @@ func EnqueueBatch(ctx *apply.Context, e *messages.EnqueueBatch) (*messages.Reply
 	}
 	repeated := func() (*messages.Reply, *messages.Error, bool) { return answerRepeatedBatch(ctx, first, e) }
 	if reply, refusal, known := idempotency.AnswerInScope(ctx, first, messages.ScopeOf(e.Socket, e.Owner), repeated); known {
-		return reply, refusal
+		return idempotency.RequireRunTags(ctx, e.RunTags, reply, refusal)
 	}
 	total, refs := uint64(0), []messages.Reference(nil)
 	for _, a := range e.Arguments {

@@ -80,6 +80,7 @@ func Admit(ctx *apply.Context, e *messages.Enqueue) (*socket.Socket, messages.Ca
 		reply, refusal, known = idempotency.AnswerRepeated(ctx, id, messages.ScopeOf(e.Socket, e.Owner), e.Content)
 	}
 	if known {
+		reply, refusal = idempotency.RequireRunTags(ctx, e.RunTags, reply, refusal)
 		reply, refusal = idempotency.FollowRepair(ctx, id, reply, refusal)
 		return nil, id, reply, refusal
 	}

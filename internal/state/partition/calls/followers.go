@@ -39,12 +39,7 @@ func merge(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 			return true
 		}
 	case rules.Busy == messages.BusyReplace && key.Busy(rules):
-		for _, seq := range openCallsOf(ctx, key, apply.MaxWork) {
-			if !hasOneKey(ctx, rules) || hasRunTagsOf(ctx, seq, rec) {
-				standIn(ctx, k, rec, seq)
-				Stop(ctx, call.Place{Seq: seq}, "replaced by call "+rec.ID().String())
-			}
-		}
+		replaceOpenCalls(ctx, k, key, rec)
 	case rules.Debounce > 0:
 		debounce(ctx, k, key, rec)
 	}

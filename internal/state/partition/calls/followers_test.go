@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
 )
@@ -45,6 +46,24 @@ func TestNewestFollowerReplacesACancelledLeader(t *testing.T) {
 		}
 	}
 	wantNoKeys(w)
+}
+
+func TestReplaceCancelsMoreCallsThanOneCommandCan(t *testing.T) {
+	w := keyedWorld(t, &messages.KeyRules{Concurrency: 1})
+	w.SendKeyed("A", "other", "bystander")
+	const old = 2*apply.MaxWork + 10
+	for i := range old {
+		w.SendKeyed("A", "k", fmt.Sprint(i))
+	}
+	w.Socket("A", KeyedBy(&messages.KeyRules{Busy: messages.BusyReplace}))
+	w.Grant("n/1", "s", 4)
+	w.SendKeyed("A", "k", "newest")
+	w.Ticks()
+	for i := range old {
+		w.Is(fmt.Sprint(i), IsCancelled)
+	}
+	w.Is("bystander", IsRunning)
+	w.Is("newest", IsQueued)
 }
 
 func TestReplaceCancelsTheOpenCalls(t *testing.T) {

@@ -23,13 +23,32 @@ import (
 // maxUnsent limits the placeholders that a socket holds back. Above it, the oldest is sent early.
 const maxUnsent = 1024
 
+// maxItemHops limits how far a placeholder follows ITEM plugs that may form a cycle.
+const maxItemHops = 8
+
 func placeholderOf(rec *call.Record) *messages.Placeholder {
-	return &messages.Placeholder{Call: rec.Id, Socket: rec.Name, State: rec.State, Origin: lineage.Replaced(rec.Call)}
+	return &messages.Placeholder{Call: rec.Id, Socket: rec.Name, State: rec.State, Origin: lineage.Replaced(rec.Call), Run: rec.Tracking}
 }
 
 func sendsPlaceholders(ctx *apply.Context, k *socket.Socket) bool {
+	return sendsPlaceholdersThrough(ctx, k, messages.ResultPlug)
+}
+
+func sendsPlaceholdersThrough(ctx *apply.Context, k *socket.Socket, plugType string) bool {
 	return ctx.Partition.Level >= messages.Level080 &&
-		slices.ContainsFunc(k.Config.Plugs, func(p *messages.PlugTo) bool { return p.Type == messages.ResultPlug })
+		slices.ContainsFunc(k.Config.Plugs, func(p *messages.PlugTo) bool { return p.Type == plugType })
+}
+
+// sendMissingItems sends a placeholder for a generator's missing items through its ITEM plugs. It does not wait
+// for older calls, because items do not either. It has its own origin, because no single value can replace it.
+func sendMissingItems(ctx *apply.Context, k *socket.Socket, p *messages.Placeholder, hops uint32) {
+	if !sendsPlaceholdersThrough(ctx, k, messages.ItemPlug) {
+		return
+	}
+	failed := messages.CallIDFrom(p.Call)
+	origin := messages.DeriveCallID(failed.String(), "items", 0, failed.Partition())
+	items := &messages.Placeholder{Call: p.Call, Socket: p.Socket, State: p.State, Origin: origin.Bytes(), Run: p.Run, Items: true}
+	ctx.Later(func() { sendThrough(ctx, k, messages.ItemPlug, items, hops) }) // after the items of the last turn
 }
 
 // firePlugs sends the messages of a call that has just ended, and the placeholders that are due.
@@ -49,6 +68,9 @@ func firePlugs(ctx *apply.Context, k *socket.Socket, rec *call.Record, e plugs.E
 	}
 	if rec.State != messages.CallState_FINISHED && sendsPlaceholders(ctx, k) && plugs.Fires(rec, e) {
 		holdBack(ctx, k, rec.Seq, placeholderOf(rec), 0)
+	}
+	if rec.State != messages.CallState_FINISHED && len(k.Config.Plugs) > 0 && plugs.Fires(rec, e) {
+		sendMissingItems(ctx, k, placeholderOf(rec), 0)
 	}
 	sendUnblocked(ctx, k)
 }
@@ -80,6 +102,9 @@ func standIn(ctx *apply.Context, k *socket.Socket, rec *call.Record, replaced ui
 
 // PassPlaceholder sends a placeholder on from a socket that would have made a call of the missing value.
 func PassPlaceholder(ctx *apply.Context, k *socket.Socket, p *messages.Placeholder, hops uint32) {
+	if !p.Dropped && hops <= messages.MaxHops {
+		sendMissingItems(ctx, k, p, hops)
+	}
 	switch {
 	case !sendsPlaceholders(ctx, k) || hops > messages.MaxHops:
 	case p.Dropped:
@@ -180,10 +205,16 @@ func sendOldest(ctx *apply.Context, k *socket.Socket, before uint64) bool {
 	return true
 }
 
-// sendPlaceholder sends a placeholder through a socket's RESULT plugs. Only its first plug can be in a cycle.
 func sendPlaceholder(ctx *apply.Context, k *socket.Socket, p *messages.Placeholder, hops uint32) {
+	sendThrough(ctx, k, messages.ResultPlug, p, hops)
+}
+
+// sendThrough sends a placeholder through a socket's plugs of one type. Only its first plug can be in a
+// cycle, or its first few if they are ITEM plugs, which also count as cyclic if they stay in their processor.
+func sendThrough(ctx *apply.Context, k *socket.Socket, plugType string, p *messages.Placeholder, hops uint32) {
+	avoidsCycles := hops > 0 && (plugType != messages.ItemPlug || hops > maxItemHops)
 	for _, plug := range k.Config.Plugs {
-		if plug.Type != messages.ResultPlug || plug.Cyclic && hops > 0 {
+		if plug.Type != plugType || plug.Cyclic && avoidsCycles {
 			continue
 		}
 		m := &messages.SendPlaceholder{Socket: plug.Target, Plug: plug.Plug, PlugName: plug.Name, Argument: plug.Argument, Placeholder: p, Hops: hops + 1}

@@ -59,6 +59,27 @@ func TestStepStartNamesItsParentsRequest(t *testing.T) {
 	w.wantPins("")
 }
 
+func TestRetryNowReachesAStepBehindManyOpenChildren(t *testing.T) {
+	w := newWorld(t)
+	var delayed []*messages.Request
+	for i := range uint32(messages.MaxRequests) {
+		r := submit(i+1, "A")
+		r.Delay, r.Ordinal = 3_600_000, i
+		delayed = append(delayed, r)
+	}
+	changes := sends(delayed...)
+	changes.More = true
+	w.suspend(w.begin("f"), changes)
+	const last = messages.MaxRequests + 1
+	charge := step(last, "charge")
+	charge.Policy = &messages.StepPolicy{Retries: proto.Uint32(1), Retrydelay: proto.Int64(60_000)}
+	w.suspend(w.leased(ID("f")), sends(charge))
+	w.Answer(w.child("f", last), messages.Outcome_EXCEPTION)
+	want(t, "state in the delay", w.GetID(w.childID("f", last)).State, messages.CallState_QUEUED)
+	w.Do(&messages.RetryNow{Call: ID("f").Bytes()})
+	want(t, "state after the request", w.GetID(w.childID("f", last)).State, messages.CallState_RUNNING)
+}
+
 func TestRoundOfVersionOneCannotRunSteps(t *testing.T) {
 	w := worldAt(t, messages.LevelReplay2-1)
 	changes := sends(step(1, "a"))

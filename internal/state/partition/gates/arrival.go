@@ -189,6 +189,9 @@ func await(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.
 			WithHint("the function waits for: %s", gate.Shown(inputs))
 	}
 	placeholder := gate.OldestPlaceholder(ctx.Tx, k.Number, in.Key)
+	if placeholder != 0 && isForItems(gate.Get(ctx.Tx, placeholder)) {
+		placeholder = 0
+	}
 	if refusal := CheckInput(apply.OpRun, k, in); refusal != nil && placeholder == 0 {
 		return nil, refusal
 	}
@@ -255,7 +258,7 @@ func Cancel(ctx *apply.Context, a *messages.Arrival, reason string, force bool) 
 		return ctx.Unchanged(calls.CallReply(gate.AsCall(ctx.Tx, a)))
 	}
 	k := ctx.MustSocket(a.Socket)
-	if isPlaceholder(a) && !force {
+	if isPlaceholder(a) && !isForItems(a) && !force {
 		a.Placeholder.Dropped = true
 		gate.Save(ctx.Tx, a)
 		resume(ctx, k)
@@ -264,10 +267,10 @@ func Cancel(ctx *apply.Context, a *messages.Arrival, reason string, force bool) 
 	set := stalledSet(ctx.Tx, k, a)
 	withdrawArrival(ctx, k, a)
 	endCancelled(ctx, a, call.Said(reason))
-	if set != nil {
-		if !force {
-			dropSet(ctx, k, set, "dropped")
-		}
+	if set != nil && !force {
+		dropSet(ctx, k, set, "dropped")
+	}
+	if set != nil || isForItems(a) {
 		resume(ctx, k)
 	}
 	ctx.Settle(k)

@@ -51,9 +51,7 @@ func makeCall(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, arrival
 	args := gate.Arguments(inputs, arrivals)
 	values.MoveLarge(ctx, args)
 	e := asEnqueue(latest, id.Bytes(), args)
-	if e.RunTags = tags.Agreed(arrivals); len(inputs) == 1 { // such a gate has passed the placeholder on
-		e.Replaces = latest.Replaces
-	}
+	e.RunTags, e.Replaces = tags.Agreed(arrivals), replacedBy(ctx, k, inputs, arrivals)
 	rec := calls.Accept(ctx, k, id, e, call.Size(args))
 	rec.Hops, rec.Plug = hops, latest.PlugName
 	if ctx.Partition.Level >= messages.Level080 {

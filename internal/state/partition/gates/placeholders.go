@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
@@ -17,6 +19,9 @@ import (
 // A placeholder is an arrival without a value. It keeps the position of a failed or cancelled call in an
 // input that is joined oldest first, so that later values do not move up. Its partners are the arrivals
 // that it would be joined with.
+//
+// A placeholder for the items of a generator has no partners, because their number is unknown. It stalls
+// its gate until it is cancelled or times out.
 
 // joinsInline is how many calls a gate creates in the command that ends its stall. A timer continues.
 const joinsInline = 16
@@ -39,7 +44,15 @@ func DeliverPlaceholder(ctx *apply.Context, m *messages.SendPlaceholder) {
 		return
 	}
 	in, ok := gate.ForPlug(k.Config, inputs, m.Plug, m.Argument)
-	if !ok || JoinedByRun(in) {
+	if !ok {
+		return
+	}
+	if JoinedByRun(in) { // this gate keeps its pairs, but creates no call for the run
+		ofRun := proto.CloneOf(p)
+		if !p.Items {
+			ofRun.Origin = originOfRun(ctx, k, p.Run)
+		}
+		calls.PassPlaceholder(ctx, k, ofRun, m.Hops)
 		return
 	}
 	known := gate.Replacing(ctx.Tx, p.Origin, k.ID, in.Key)
@@ -62,6 +75,27 @@ func DeliverPlaceholder(ctx *apply.Context, m *messages.SendPlaceholder) {
 			Plug: m.Plug, PlugName: m.PlugName, Tracking: id.Bytes(), Placeholder: p, Replaces: p.Origin})
 	}
 }
+
+// originOfRun returns what the call of a gate that joins by run replaces. All failed inputs of the run share
+// it, so that they leave one placeholder at a later gate.
+func originOfRun(ctx *apply.Context, k *socket.Socket, run []byte) []byte {
+	return messages.DeriveCallID(messages.CallIDFrom(run).String(), k.ID+" run", 0, ctx.Group).Bytes()
+}
+
+// replacedBy returns the origin of the placeholder that a gate has passed on for a set, or nil.
+func replacedBy(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, set []*messages.Arrival) []byte {
+	if len(inputs) == 1 {
+		return set[0].Replaces
+	}
+	for i, a := range set {
+		if JoinedByRun(inputs[i]) && len(a.Replaces) > 0 {
+			return originOfRun(ctx, k, a.Tracking)
+		}
+	}
+	return nil
+}
+
+func isForItems(a *messages.Arrival) bool { return a.GetPlaceholder().GetItems() }
 
 func isPlaceholder(a *messages.Arrival) bool { return a.GetPlaceholder() != nil }
 
@@ -102,17 +136,27 @@ func resume(ctx *apply.Context, k *socket.Socket) {
 
 // isGivenUp reports whether nobody will replace the placeholders of a complete set.
 func isGivenUp(set []*messages.Arrival) bool {
+	if slices.ContainsFunc(set, isForItems) {
+		return false
+	}
 	return slices.ContainsFunc(set, func(a *messages.Arrival) bool { return a.Placeholder.GetDropped() }) ||
 		!slices.ContainsFunc(set, func(a *messages.Arrival) bool { return a.Placeholder.GetState() != messages.CallState_CANCELLED })
 }
 
-// dropSet removes placeholders and their partners from a gate. The partners become dead letters.
+// dropSet removes placeholders and their partners from a gate. The partners become dead letters, and so do
+// the values that the set's result would have joined at later gates.
 func dropSet(ctx *apply.Context, k *socket.Socket, set []*messages.Arrival, why string) {
-	reason := fmt.Sprintf("%s at the gate of socket %s, because %s", why, k.Config.Name, cause(set[slices.IndexFunc(set, isPlaceholder)].Placeholder))
+	p := set[slices.IndexFunc(set, isPlaceholder)].Placeholder
+	reason := fmt.Sprintf("%s at the gate of socket %s, because %s", why, k.Config.Name, cause(p))
 	for _, a := range set {
 		if a.State == messages.ArrivalState_ARRIVAL_WAITING {
 			discard(ctx, k, a, reason)
 		}
+	}
+	for _, dropped := range []bool{false, true} { // a gate ignores the drop of a placeholder that it lacks
+		missing := proto.CloneOf(p)
+		missing.Dropped = dropped
+		calls.PassPlaceholder(ctx, k, missing, 1)
 	}
 }
 
@@ -164,7 +208,7 @@ func stalledSet(view kv.View, k *socket.Socket, a *messages.Arrival) (set []*mes
 			set = append(set, gate.Get(view, seqs[i]))
 		}
 	}
-	if !slices.Contains(set, a) || !slices.ContainsFunc(set, isPlaceholder) {
+	if !slices.Contains(set, a) || !slices.ContainsFunc(set, isPlaceholder) || slices.ContainsFunc(set, isForItems) {
 		return nil
 	}
 	return set

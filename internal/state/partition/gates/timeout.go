@@ -60,12 +60,22 @@ func Expire(ctx *apply.Context, seq uint64) {
 		gate.Save(ctx.Tx, a)
 		return
 	}
+	if isForItems(a) {
+		discard(ctx, k, a, "timed out at the gate of socket "+k.Config.Name)
+		resume(ctx, k)
+		return
+	}
 	if set := stalledSet(ctx.Tx, k, a); set != nil {
 		dropSet(ctx, k, set, "timed out")
 		resume(ctx, k)
 		return
 	}
 	_, missing := k.Gate.Match(ctx.Tx, k.Number, gate.Inputs(k.Config), a)
+	if stall := Stall(ctx.Tx, k); stall != nil && len(missing) == 0 {
+		discard(ctx, k, a, "timed out at the gate of socket "+k.Config.Name+", because "+cause(stall.Placeholder))
+		ctx.Settle(k)
+		return
+	}
 	k.Gate.Take(ctx.Tx, k.Number, a)
 	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
 	makeDeadLetter(ctx, a, storedtext.GateTimeout.At(ctx.Partition.Level, k.Config.Name, apply.DurationText(ctx.Now-a.Received), gate.Shown(missing)))

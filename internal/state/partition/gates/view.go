@@ -63,6 +63,10 @@ func AddStall(view kv.View, k *socket.Socket, to *messages.SocketActivity) {
 
 // remedies describes how to end the stall at a placeholder.
 func remedies(k *socket.Socket, a *messages.Arrival) string {
+	if isForItems(a) {
+		return fmt.Sprintf("An unknown number of items is missing. Cancel the values that have lost their partners, and then continue with `flowcli call cancel %s`",
+			messages.CallIDFrom(a.Id))
+	}
 	text := fmt.Sprintf("Retry it with `flowcli rerun %s`", messages.CallIDFrom(a.Placeholder.Call))
 	if slices.Contains(k.Stuffed, a.Input) {
 		text += " (the retry cannot start while the input is full)"

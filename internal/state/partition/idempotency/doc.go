@@ -8,7 +8,7 @@
 //
 // # Invariants
 //
-//   - A known key with the same content is a duplicate. With other content, it is a conflict.
+//   - A known key with the same content is a duplicate. With other content or run tags, it is a conflict.
 //   - A key has at most one call in each scope, under its ID or under that ID's alternate.
 //   - The duplicate of a failed call is redirected to the rerun that a repair has started.
 //

@@ -44,7 +44,7 @@ func publish(ctx *apply.Context, m *messages.Publish, limited bool) (*messages.R
 		if place, ok := call.Find(ctx.Tx, id); ok && refusal == nil {
 			reply.GetEnqueued().Published = call.Result(ctx.Tx, call.At(ctx.Tx, place))
 		}
-		return reply, refusal
+		return idempotency.RequireRunTags(ctx, m.RunTags, reply, refusal)
 	}
 	q, takers, refusal := takers(ctx, id, m, limited)
 	if refusal != nil {

@@ -3,6 +3,7 @@ package retention
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -13,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/match"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
+	"github.com/elasticcode/flow/internal/state/partition/state/schedule"
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
 	"github.com/elasticcode/flow/internal/state/partition/state/sink"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
@@ -328,9 +330,25 @@ func dropCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, block *cal
 		}
 		workflow.Forget(ctx.Tx, values.OfWorkflows{Ctx: ctx}, rec.Seq)
 	}
+	if rec.Tick != 0 && ctx.Partition.Level >= messages.Level080 {
+		schedule.ForgetTick(ctx.Tx, k.Number, scheduleName(rec), rec.Tick)
+	}
 	if forgotten, whole := call.Drop(ctx.Tx, rec, block); whole {
+		if ctx.Partition.Level >= messages.Level080 && !call.IsErased(forgotten.Content) {
+			forgotten.RunTags = call.HashRunTags(rec.RunTags)
+		}
 		remember(ctx, forgotten, messages.ScopeOf(k.ID, owner), tieOf(ctx, k, rec))
 	}
+}
+
+// scheduleName returns the name of the schedule that created a tick's call, or "" for the socket's own.
+func scheduleName(rec *call.Record) string {
+	for _, tag := range rec.Tags {
+		if name, ok := strings.CutPrefix(tag, messages.ScheduleTag+"="); ok {
+			return name
+		}
+	}
+	return ""
 }
 
 // leaveRun removes a call from its run's index.

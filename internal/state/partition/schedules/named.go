@@ -30,7 +30,7 @@ func changeNamed(ctx *apply.Context, c *messages.ChangeSchedule) (*messages.Repl
 	case old != nil && !c.AnyOwner && !old.OwnedBy(c.User, c.UserId):
 		return nil, messages.ForeignSchedule(op, subject)
 	}
-	s := changed(ctx.Now, old, c)
+	s := changed(ctx, old, c)
 	if c.GetSet() != nil {
 		dateArguments(ctx, k, old, s)
 	}
@@ -57,7 +57,7 @@ func changeNamed(ctx *apply.Context, c *messages.ChangeSchedule) (*messages.Repl
 
 // changed returns a schedule after a command, or nil if it is deleted. The revision is 0 if the
 // leader must plan its next tick again.
-func changed(now int64, old *messages.NamedSchedule, c *messages.ChangeSchedule) *messages.NamedSchedule {
+func changed(ctx *apply.Context, old *messages.NamedSchedule, c *messages.ChangeSchedule) *messages.NamedSchedule {
 	if c.GetDelete() {
 		return nil
 	}
@@ -68,14 +68,15 @@ func changed(now int64, old *messages.NamedSchedule, c *messages.ChangeSchedule)
 	restart := false
 	if set := c.GetSet(); set != nil {
 		if restart = s.Cron != set.Cron || s.Timezone != set.Timezone || s.Interval != set.Interval; restart {
-			s.Cron, s.Timezone, s.Interval, s.Origin = set.Cron, set.Timezone, set.Interval, now
+			s.Forgotten = withShiftedTicks(ctx, s.Forgotten, s.Origin, s.Fired)
+			s.Cron, s.Timezone, s.Interval, s.Origin = set.Cron, set.Timezone, set.Interval, ctx.Now
 		}
 		s.SkipsOverlap, s.Call, s.OwnerId = set.SkipsOverlap, set.Call, c.UserId
 	} else {
 		restart, s.Paused = s.Paused && !c.GetPaused(), c.GetPaused()
 	}
 	if restart {
-		s.Since, s.Next, s.Revision = now, 0, 0
+		s.Since, s.Next, s.Revision = ctx.Now, 0, 0
 	}
 	return s
 }

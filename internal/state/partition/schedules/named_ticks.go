@@ -98,6 +98,9 @@ func takeTick(ctx *apply.Context, k *socket.Socket, s *messages.NamedSchedule, t
 // backfill creates the calls of past ticks, until the mailbox is full.
 func backfill(ctx *apply.Context, c *messages.Backfill) (*messages.Reply, *messages.Error) {
 	k, refusal := openSocket(ctx, "backfill", c.Socket)
+	if refusal == nil && !c.Force {
+		refusal = checkForgotten(ctx, k, c)
+	}
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -126,6 +129,20 @@ func backfill(ctx *apply.Context, c *messages.Backfill) (*messages.Reply, *messa
 		return ctx.Unchanged(ticked(result)), nil
 	}
 	return ticked(result), nil
+}
+
+// checkForgotten refuses a backfill that could repeat a tick.
+func checkForgotten(ctx *apply.Context, k *socket.Socket, c *messages.Backfill) *messages.Error {
+	p := schedule.Forgotten(ctx.Tx, k.Number, c.Name)
+	for _, nominal := range c.Ticks {
+		if p != nil && p.First <= nominal && nominal <= p.Last && !idempotency.Known(ctx, NamedTickID(k.ID, c.Name, nominal, ctx.Group)) {
+			return messages.Errorf(messages.Conflict, "backfill", messages.ScheduleSubject(k.Config.Name, c.Name),
+				"the tick of %s may already have run: the calls from %s to %s were dropped by retention, or the schedule had other times then",
+				apply.TimeText(nominal), apply.TimeText(p.First), apply.TimeText(p.Last)).
+				WithHint("choose a period outside those times, or run these ticks anyway with `flowcli schedule backfill --force`")
+		}
+	}
+	return nil
 }
 
 func acceptTick(ctx *apply.Context, k *socket.Socket, id messages.CallID, name string, c *messages.TickCall, nominal int64, backfilled bool) {

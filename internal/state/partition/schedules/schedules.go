@@ -45,6 +45,9 @@ func Change(ctx *apply.Context, k *socket.Socket, old *messages.Schedule) {
 	state := schedule.Load(ctx.Tx, k.Number)
 	dateData(ctx, k, state, old)
 	if !schedule.SameTimes(old, fresh) {
+		if old.GetCron() == "" || old.GetCron() != fresh.GetCron() || old.GetTimezone() != fresh.GetTimezone() { // a pause shifts only an interval
+			state.Forgotten = withShiftedTicks(ctx, state.Forgotten, state.Since, state.Fired)
+		}
 		state.Since, state.Counted, state.CountedThrough = ctx.Now, 0, 0
 		schedule.Save(ctx.Tx, k.Number, state)
 	} else if old.GetSuspended() && !fresh.GetSuspended() {
@@ -52,6 +55,14 @@ func Change(ctx *apply.Context, k *socket.Socket, old *messages.Schedule) {
 		schedule.Save(ctx.Tx, k.Number, state)
 	}
 	ctx.Effects = append(ctx.Effects, &messages.Scheduled{State: State(k, state)})
+}
+
+// withShiftedTicks adds the ticks that a schedule has fired at its former times to a forgotten period.
+func withShiftedTicks(ctx *apply.Context, forgotten *messages.TickPeriod, since, fired int64) *messages.TickPeriod {
+	if fired <= since || ctx.Partition.Level < messages.Level080 {
+		return forgotten
+	}
+	return schedule.Spanning(forgotten, since, fired)
 }
 
 // State is a schedule with how it stands.

@@ -105,6 +105,8 @@ func enqueue(ctx *apply.Context, item *messages.IngestItem, letter messages.Call
 		return duplicate
 	case refusal == nil:
 		return outcomeOf(calls.IngestCall(ctx, k, id, item.Call))
+	case errors.Is(refusal, messages.Conflict) && idempotency.HasOtherRunTags(ctx, id, item.Call.RunTags):
+		return reject(ctx, item, letter, idempotency.ReasonOtherRunTags)
 	case errors.Is(refusal, messages.Conflict):
 		return reject(ctx, item, letter, "the idempotency key was already used with other arguments")
 	}

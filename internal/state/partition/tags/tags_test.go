@@ -220,8 +220,10 @@ func TestRedriveKeepsTheSentTags(t *testing.T) {
 func TestResentKeyKeepsTheFirstTags(t *testing.T) {
 	w := newWorld(t)
 	w.start("A", "a", "", "tenant=acme")
-	w.Do(tagged(EnqueueOf("A", "a"), "", "tenant=other"))
+	w.Do(tagged(EnqueueOf("A", "a"), "try=2", "tenant=acme"))
+	w.Refuse(messages.Conflict, "other run tags", tagged(EnqueueOf("A", "a"), "", "tenant=other"))
 	w.finds("tenant=acme", 1, 1)
+	w.finds("try=2", 0, 0)
 	w.finds("tenant=other", 0, 0)
 }
 

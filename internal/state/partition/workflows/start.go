@@ -38,7 +38,7 @@ func Start(ctx *apply.Context, m *messages.StartWorkflow) (*messages.Reply, *mes
 		return reply, refusal
 	}
 	if reply, refusal, known := idempotency.AnswerRepeated(ctx, id, messages.ScopeOf(messages.WorkflowSocket, c.Owner), c.Content); known {
-		return reply, refusal
+		return idempotency.RequireRunTags(ctx, c.RunTags, reply, refusal)
 	}
 	if unreadable != nil {
 		return nil, unreadable

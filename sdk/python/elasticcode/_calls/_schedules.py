@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Callable
 
+from .. import _worker
 from .._durable import _scope
 from .._transport import _client, _encoding
 from .._values import _time
@@ -65,8 +66,8 @@ def _schedule(info: Mapping[str, Any]) -> Schedule:
 class Schedules:
     """The named schedules of a socket, as in `Socket("shop.report").schedules`. Iterate over it to list them.
 
-    A change takes effect immediately, also in an actor's method that fails later. Durable functions cannot use
-    schedules, except inside a step.
+    A change takes effect immediately. So an actor's method can only read schedules, and a durable function can use
+    them only inside a step.
     """
 
     def __init__(self, socket: str, encode: Encode) -> None:
@@ -89,7 +90,7 @@ class Schedules:
         receives the time of the tick. With `overlap="skip"`, a tick creates no call while the previous call has not
         completed.
         """
-        self._refuse_in_turn()
+        self._check_scope(changes=True)
         if isinstance(args, (str, bytes, Mapping)):
             raise Refused(f"args must be a list of arguments, such as [{args!r:.40}]")
         fields: dict[str, Any] = {"cron": cron, "timezone": timezone, "overlap": overlap}
@@ -120,14 +121,16 @@ class Schedules:
         """Deletes a schedule, or raises `NotFound`. Calls that it has created continue."""
         self._ask("DeleteSchedule", name)
 
-    def backfill(self, name: str | None = None, *, since: datetime, until: datetime | None = None, failed: bool = False) -> int:
+    def backfill(self, name: str | None = None, *, since: datetime, until: datetime | None = None, failed: bool = False, force: bool = False) -> int:
         """Creates the calls of up to 10,000 past ticks, oldest first, and returns their number.
 
-        `since` is inclusive and `until` is exclusive. Ticks whose calls Flow still remembers are skipped. Without a
+        `since` is inclusive and `until` is exclusive. Ticks that already have a call are skipped. Without a
         name, this method uses the socket's own schedule. With `failed=True`, it also reruns the ticks that are dead letters.
+        It fails at a tick whose call may have been dropped by retention, unless `force` is true.
         """
         period = {"since": _time.microseconds(since, "since"), "until": 0 if until is None else _time.microseconds(until, "until")}
-        return int(self._ask("BackfillSchedule", name, **period, **({"failed": True} if failed else {})).get("calls", 0))
+        flags = {flag: True for flag, is_set in (("failed", failed), ("force", force)) if is_set}
+        return int(self._ask("BackfillSchedule", name, **period, **flags).get("calls", 0))
 
     def list(self) -> Iterator[Schedule]:
         """Yields the schedules in the order of their names. It reads them in pages."""
@@ -140,15 +143,18 @@ class Schedules:
     __iter__ = list
 
     def _ask(self, method: str, name: str | None, **fields: Any) -> dict[str, Any]:
-        self._refuse_in_turn()
+        self._check_scope(changes=method != "ListSchedules")
         if name is not None and not (isinstance(name, str) and name):
             raise Refused(f"a schedule's name must be a string that is not empty, not {name!r}")
         return _client.current().ask(f"Objects/{method}", {"socket": self._socket, "name": name or "", **fields})
 
     @staticmethod
-    def _refuse_in_turn() -> None:
-        if getattr(_scope.current.get(), "durable", False):
+    def _check_scope(changes: bool) -> None:
+        scope = _scope.current.get()
+        if getattr(scope, "durable", False):
             raise Refused("a durable function cannot use schedules, because a replay would repeat the request; do it in a step or a child call")
+        if changes and scope is not None and _worker.is_strict():
+            raise Refused("a method cannot change schedules, because the change would stay if the method failed; submit a task that changes them, or set a reminder")
 
     def __repr__(self) -> str:
         return f"Socket({self._socket!r}).schedules"

@@ -1,7 +1,9 @@
 package call
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
@@ -32,6 +34,16 @@ type Dropped struct {
 	Content []byte
 	Ended   int64             // microseconds: when the latest of them ended
 	Scope   messages.KeyScope // 0 if they were dropped before LevelKeyScopes
+	RunTags uint64            // from HashRunTags; 0 if they had none, or were dropped before Level080
+}
+
+// HashRunTags returns a hash of run tags, or 0 if there are none.
+func HashRunTags(tags *messages.RunTags) uint64 {
+	if len(tags.GetPairs()) == 0 {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(strings.Join(tags.Pairs, "\x00"))) // a tag contains no NUL
+	return binary.BigEndian.Uint64(sum[:]) | 1
 }
 
 // Dropping is the block out of which calls are being dropped one after the

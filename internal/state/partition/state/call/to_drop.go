@@ -52,6 +52,8 @@ func (r *Record) setNumber(field protowire.Number, n uint64) {
 		r.Size = n
 	case 35:
 		r.HasOutput = n != 0
+	case 46:
+		r.Tick = int64(n)
 	case 56:
 		r.Large = n != 0
 	case 57:

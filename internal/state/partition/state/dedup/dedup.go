@@ -13,7 +13,7 @@ import (
 
 // Keys:
 //
-//	R/i/ id(16)            count, state, scope(8) if the state has the bit scoped, content: the calls from id on
+//	R/i/ id(16)            count, state, scope(8) and run tags(8) if the state has their bits, content: the calls from id on
 //	R/o/ until(8) id(16)   until when it is remembered; empty, or 1 if a repair has rerun the call
 //	                       for a rerun: 0 or 1 as above, its end(8), and how long it is remembered(8)
 const (
@@ -24,7 +24,11 @@ const (
 // IDIndex is the prefix of the remembered IDs.
 const IDIndex = ids
 
-const scoped = 0x80
+// The bits of a state that announce optional fields.
+const (
+	scoped = 0x80
+	tagged = 0x40
+)
 
 func idKey(id messages.CallID) []byte {
 	return append(append(make([]byte, 0, len(ids)+len(id)), ids...), id[:]...)
@@ -37,10 +41,15 @@ func orderKey(until int64, id messages.CallID) []byte {
 // Keep remembers calls until a time, microseconds.
 func Keep(tx kv.Tx, d call.Dropped, until int64) {
 	value := binary.AppendUvarint(nil, uint64(d.Count))
-	if d.Scope == 0 {
-		value = append(value, byte(d.State))
-	} else {
-		value = binary.BigEndian.AppendUint64(append(value, byte(d.State)|scoped), uint64(d.Scope))
+	state := len(value)
+	value = append(value, byte(d.State))
+	if d.Scope != 0 {
+		value[state] |= scoped
+		value = binary.BigEndian.AppendUint64(value, uint64(d.Scope))
+	}
+	if d.RunTags != 0 {
+		value[state] |= tagged
+		value = binary.BigEndian.AppendUint64(value, d.RunTags)
 	}
 	tx.Set(idKey(d.First), append(value, d.Content...))
 	tx.Set(orderKey(until, d.First), []byte{})
@@ -82,7 +91,10 @@ func read(first messages.CallID, value []byte) call.Dropped {
 	if state&scoped != 0 {
 		d.Scope = messages.KeyScope(r.Uint64())
 	}
-	d.State, d.Content = messages.CallState(state&^scoped), r.Rest
+	if state&tagged != 0 {
+		d.RunTags = r.Uint64()
+	}
+	d.State, d.Content = messages.CallState(state&^(scoped|tagged)), r.Rest
 	return d
 }
 

@@ -128,16 +128,20 @@ func (t *Table) Unlist(s *messages.NamedSchedule) {
 
 // Put stores a new or unlisted schedule.
 func (t *Table) Put(s *messages.NamedSchedule) {
-	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(s)
-	if err != nil {
-		codec.Fail("cannot encode schedule %q: %v", s.Name, err)
-	}
-	t.tx.Set(namedKey(t.socket, s.Name), value)
+	saveNamed(t.tx, t.socket, s)
 	t.Count++
 	if !s.Paused {
 		t.tx.Set(dueKey(t.socket, PlaceOf(s)), []byte(s.Name))
 		t.Head = t.Including(PlaceOf(s))
 	}
+}
+
+func saveNamed(tx kv.Tx, socket uint32, s *messages.NamedSchedule) {
+	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(s)
+	if err != nil {
+		codec.Fail("cannot encode schedule %q: %v", s.Name, err)
+	}
+	tx.Set(namedKey(socket, s.Name), value)
 }
 
 // Close stores the head. It reports whether the socket is due earlier than before.

@@ -90,6 +90,8 @@ const (
 	LimitKeys  Kind = 71 // a new declaration continues to be applied to a limit's keys; target: its ID
 	LimitCalls Kind = 72 // calls continue to leave their former limit or key; target: their socket's number, and from which position
 
+	Replace Kind = 75 // a call continues to replace others; target: its position, value: from and through which position
+
 	DeliverMatch    Kind = 90 // stored answers continue to be delivered; target: their topic
 	BackfillAnswers Kind = 91 // stored answers continue to be sent to a new shard; target: see match.Backfill
 	ProbeAgain      Kind = 92 // a durable call repeats its probe; target: its position
