@@ -62,6 +62,7 @@ class Child extends Wait {
   cancelled = false; // a cancellation of this request exists
   /** Replaces the outcome for the current waiters, because the call was cancelled while they waited. @type {Error | null} */
   interruption = null;
+  defers = false; // if it finishes despite that cancellation, its waiters get the result
   /** The child that this request answers. @type {Child | undefined} */
   receiver;
   /** Restores a step's result from its JSON. @type {Convert | undefined} */
@@ -112,6 +113,10 @@ class Execution extends Transaction {
   stopping = new Set();
   /** These deliver the cancellation to the function, once no child is stopping. @type {(() => void)[]} */
   interruptions = [];
+  /** The input that has cancelled the call. @type {Input | undefined} */
+  cancelInput;
+  /** A cancellation that must be delivered again, because a child has finished first. @type {Error | null} */
+  deferred = null;
   /** By digest and ordinal, oldest first. @type {Map<string, Child>} */
   unsent = new Map();
   /** The requests that have no outcome yet, by number. @type {Map<number, Child>} */
@@ -425,7 +430,7 @@ class Execution extends Transaction {
   /** @param {Input} input */
   deliver(input) {
     if (input.kind === 'outcome') return this.complete(input);
-    if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason));
+    if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason), input);
     const name = input.kind === 'event' ? topicOf(input) : null;
     for (const [wait, { event, match, replies, parse, hash }] of this.waits) {
       if (topicOf({ event, match }) !== name || this.paused.has(wait)) continue;
@@ -447,7 +452,12 @@ class Execution extends Transaction {
     child.outcome = state === 'FINISHED' ? child.restore(value) : { error: Object.defineProperty(remoteError(failure), REQUEST, { value: request }) };
     if (state !== 'FINISHED' && this.version < 3) Reflect.deleteProperty(Object(child.outcome.error), 'code'); // its earlier turns saw none
     if (!this.running) return;
-    if (child.interruption) {
+    if (child.defers && state === 'FINISHED' && !this.signal?.isRead) {
+      // Nothing has observed the cancellation yet, so the function can receive it after this result.
+      this.stopping.delete(child);
+      [this.deferred, this.cancellation, this.cancelled] = [child.interruption, undefined, false];
+      this.signal?.reset();
+    } else if (child.interruption) {
       this.stopping.delete(child);
       this.interruptWaiters(child, child.interruption);
       this.resumeInterrupted();
@@ -455,13 +465,28 @@ class Execution extends Transaction {
     child.wake();
   }
 
-  /** Cancels everything that the function awaits outside a shield. The waiters resume when the children have ended. @param {Error} error */
-  interrupt(error) {
+  /** Delivers a deferred cancellation, and reports whether there was one. All of the function must be waiting. */
+  interruptAgain() {
+    const { deferred, cancelInput } = this;
+    if (!deferred || !cancelInput) return false;
+    this.deferred = null;
+    if (this.running && !this.shields.end) this.interrupt(deferred);
+    else this.unread.set(null, [cancelInput]);
+    return true;
+  }
+
+  /**
+   * Cancels everything that the function awaits outside a shield. The waiters resume when the children have ended.
+   * @param {Error} error @param {Input} [input] of a cancellation that has not been deferred
+   */
+  interrupt(error, input) {
+    this.cancelInput ??= input;
     this.cancelled = true;
     this.cancellation = error;
     for (const child of [...this.open.values(), ...this.unsent.values()]) {
       if (!child.interruptible()) continue;
       child.interruption = error;
+      child.defers ||= Boolean(input && this.runner && this.version >= 3);
       if (this.version >= 3 && !child.request.kind?.startsWith('answer')) this.stopping.add(child); // an answer has no outcome
       this.cancel(child);
     }

@@ -211,6 +211,7 @@ class Coroutine {
   next(turn) {
     const { execution, inputs } = this;
     const { version } = execution;
+    if (execution.interruptAgain()) return true;
     /** @type {Set<string> | undefined} */
     let topics;
     // From version 3 on, an answer stays in the queue until it is awaited.

@@ -86,6 +86,8 @@ func (t *turn) setMember(name, value []byte) bool {
 		return setInteger(&t.Time, value)
 	case `"seed"`:
 		return setUnescaped(&t.Seed, value)
+	case `"runtime"`:
+		return setUnescaped(&t.Runtime, value)
 	case `"records_patches"`:
 		return setTrue(&t.RecordsPatches, value)
 	case `"matches"`:
@@ -99,7 +101,7 @@ func (t *turn) setMember(name, value []byte) bool {
 	case `"history"`:
 		return setObjects(&t.History, value)
 	}
-	return string(name) == `"round"` || string(name) == `"runtime"` // only other languages use them
+	return string(name) == `"round"` // only other languages use it
 }
 
 func (in *input) setMember(name, value []byte) bool {

@@ -30,12 +30,14 @@ import (
 // Durable, and nothing is sent.
 //
 // When the call is cancelled, one wait cancels the children that it is waiting for, and returns
-// [ErrCancelled] after they have ended. Later waits work, so the function can compensate.
+// [ErrCancelled] after they have ended. Later waits work, so the function can compensate. If a wait for
+// one child finds that it has finished, it returns the result, and the next wait is cancelled instead.
 type Durable struct {
 	coroutine
 	id, seed string
 	rewinds  int
-	version  int // of the replay rules
+	version  int  // of the replay rules
+	defers   bool // a child's result takes precedence over the call's cancellation
 	function *function
 	actor    *actor                  // nil unless it is a method
 	instance *instance               // nil unless its class has HandleActor

@@ -189,7 +189,11 @@ func (d *Durable) first(line string, futures []*future) (int, error) {
 		case !ready || mayOvertake:
 			d.block(line, futures, ready)
 		case cancels:
-			return -1, d.interrupt(line, futures)
+			cancellation := *d.cancellation
+			if err := d.interrupt(line, futures); !d.deferCancellation(cancellation, futures) {
+				return -1, err
+			}
+			return 0, nil
 		default:
 			if f := futures[best]; !f.done && f.event != nil {
 				d.consume(f)
@@ -219,6 +223,17 @@ func (d *Durable) interrupt(line string, futures []*future) error {
 			d.cancel(f, line)
 		}
 	}
+}
+
+// deferCancellation moves the call's cancellation after the result of a wait's only child, and reports whether
+// it did. It does so only once, or children that finish immediately could delay the cancellation forever.
+func (d *Durable) deferCancellation(cancellation input, futures []*future) bool {
+	if f := futures[0]; d.defers && !cancellation.isDeferred && len(futures) == 1 && f.request != nil && f.err == nil {
+		cancellation.Time, cancellation.isDeferred = f.at.time(), true
+		d.cancellation, d.cancelled = &cancellation, false
+		return true
+	}
+	return false
 }
 
 func (d *Durable) cancel(f *future, line string) {

@@ -19,12 +19,15 @@ const replayVersion = 3
 // runtimeName is the release of Go, such as "go 1.24".
 var runtimeName = "go " + strings.Join(strings.SplitN(strings.TrimPrefix(runtime.Version(), "go")+".", ".", 3)[:2], ".")
 
+// runnerSuffix follows the runtime of a round that has started at feature level 16 or later.
+const runnerSuffix = ", runner 2"
+
 // A turn is a new or a recorded turn of the worker protocol.
 type turn struct {
 	Number, Tag, Attempt, Version int
 	Rewinds                       int
 	Time, Deadline                int64
-	Seed                          string
+	Seed, Runtime                 string
 	CallID                        string `json:"call_id"`
 	More, Upgrade, Matches        bool
 	ShouldContinue                bool  `json:"should_continue"`
@@ -49,6 +52,8 @@ type input struct {
 	Error                           *failure
 	QuestionHash                    string `json:"question_hash"`
 	AskAgain                        bool   `json:"ask_again"`
+
+	isDeferred bool // a cancellation that one wait has left to the next
 }
 
 func (in *input) moment() moment {
@@ -72,6 +77,7 @@ type ending struct {
 // newDurable returns a function that is ready for its first turn.
 func newDurable(id string, f *function, a *attempt) (*Durable, error) {
 	d := &Durable{id: id, seed: a.context.Turn.Seed, rewinds: a.context.Turn.Rewinds, version: max(a.context.Turn.Version, 1), function: f, strict: a.isStrict(),
+		defers:   strings.HasSuffix(a.context.Turn.Runtime, runnerSuffix),
 		ordinals: map[string]int{}, open: map[int]*future{}, answers: map[string][]input{}, tags: callTags{sent: a.context.sentTags}}
 	if f.lifecycle != nil {
 		if err := d.loadActivated(a); err != nil {
@@ -233,6 +239,9 @@ func (d *Durable) deadline() int64 {
 // respond returns the response for a new turn, and whether the round continues after it.
 func (d *Durable) respond() (response wire.Response, continues bool) {
 	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits, Accepted: d.checks.takeAccepted()}
+	if d.defers {
+		t.Runtime += runnerSuffix
+	}
 	d.describePatches(t)
 	requests, c := d.takeRequests(), changes{}
 	t.More = len(d.unsent) > 0

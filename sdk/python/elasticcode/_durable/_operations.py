@@ -9,6 +9,7 @@ import asyncio
 import json
 import os
 import re
+import sys
 from collections import deque
 from contextvars import Context
 from hashlib import sha256
@@ -77,6 +78,7 @@ class Operations(Transaction):
         self._closures: dict[Request, Closure] = {}  # of the steps that have no outcome
         self._items: list[str] = []  # of this turn
         self._item_bytes = 0
+        self._may_defer = False  # the waits that are cancelled now receive the call's cancellation for the first time
 
     def check_change(self) -> None:
         self.loop.check()
@@ -148,8 +150,11 @@ class Operations(Transaction):
         return future
 
     def wait(self, request: Request) -> Generator[Any, None, None]:
-        """Waits for a request's outcome. If the wait is cancelled, it cancels the child and still waits for its end."""
-        cancelled = None
+        """Waits for a request's outcome. If the wait is cancelled, it cancels the child and still waits for its end.
+
+        If the child has finished despite the call's cancellation, the task's next wait receives that cancellation.
+        """
+        cancelled, defers = None, False
         while request.outcome is None:
             try:
                 if cancelled is None or self.version < 2:
@@ -160,10 +165,16 @@ class Operations(Transaction):
             except asyncio.CancelledError as error:
                 # anyio catches its own cancellation, so that must not replace another one.
                 if cancelled is None or self.version < 2 or not str(error).startswith(_ANYIO_CANCELLED):
-                    cancelled = error
+                    cancelled, defers = error, self._may_defer and not str(error).startswith(_ANYIO_CANCELLED)
                 self.cancel(request)
-        if cancelled is not None:
+        if cancelled is None:
+            return
+        task = asyncio.current_task()
+        if not defers or request.outcome["state"] != "FINISHED" or task is None:
             raise cancelled
+        if sys.version_info >= (3, 11):
+            task.uncancel()
+        task.cancel(*cancelled.args)
 
     def retrieve(self, request: Request, error: BaseException) -> None:
         """Records that the function has received a request's failure as the given exception."""

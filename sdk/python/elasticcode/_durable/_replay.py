@@ -80,6 +80,7 @@ class Execution(Operations):
         self._activation: Activation | None = None
         self._leftovers: list[asyncio.Task[Any]] = []  # tasks that were cancelled after the function ended
         self._cancelled = False
+        self._cancellation: Json | None = None  # the input
         self._sent: list[Request] = []  # in the last live turn
         self._last_request = 0
         self._inputs: deque[Json] = deque()  # received, but not delivered yet
@@ -349,11 +350,14 @@ class Execution(Operations):
         except BaseException as error:
             self._error = error
         self._returned = True
+        if self._cancellation is not None and self.runtime.endswith(_RUNNER) and getattr(self._main, "_must_cancel", False):  # it was deferred, and no wait has followed
+            self._cancelled, self._unread[None] = False, deque([self._cancellation])
 
     def _settle(self) -> None:
         """Runs until every task waits. After the function has ended, its unshielded tasks are cancelled."""
         loop = self.loop
         loop.settle()
+        self._may_defer = False
         while self._returned and loop.tasks:
             while self._leftovers and self._leftovers[-1].done():
                 self._leftovers.pop()
@@ -400,7 +404,7 @@ class Execution(Operations):
             self._unread[None] = deque([received])
         else:
             assert self._main is not None
-            self._cancelled = True
+            self._cancelled, self._cancellation, self._may_defer = True, received, self.runtime.endswith(_RUNNER)
             self._main.cancel(*([received["reason"]] if received.get("reason") and sys.version_info[:2] > (3, 8) else []))
 
     def _ended(self) -> bool:
