@@ -189,6 +189,19 @@ func TestPythonAndNodeJSAgreeOnRandomPrograms(t *testing.T) {
 	node, python := inNodeJS(t, portableNodeJS), start(t, portablePython)
 	expect[Ready](node)
 	expect[Ready](python)
+	checkAgreement(t, node, python, runnerSuffix)
+	checkAgreement(t, node, python, "")
+}
+
+// checkAgreement compares the languages under the rules of a runtime. With the suffix, no child finishes after the
+// call's cancellation, because Promise.all then continues, whereas gather raises. checkFinishedChild covers that.
+func checkAgreement(t *testing.T, node, python *subject, runtime string) {
+	runOn := func(s *subject) func(Work) *Done {
+		return func(w Work) *Done {
+			w.Turn.Runtime = runtime
+			return s.execute(w)
+		}
+	}
 	seeds := 300
 	if testing.Short() {
 		seeds = 40
@@ -200,13 +213,18 @@ func TestPythonAndNodeJSAgreeOnRandomPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 		j, world := newJournal(python, "interpret", string(programs)), &programWorld{Rand: random, cancelAt: 1 + random.IntN(30)}
+		j.run = runOn(python)
 		var inputs []*messages.TurnInput
+		isCancelled := false
 		for turns := 1; ; turns++ {
+			isCancelled = isCancelled || slices.ContainsFunc(inputs, func(in *messages.TurnInput) bool { return in.Kind == messages.InputKind_INPUT_CANCEL })
 			for _, input := range inputs {
-				input.Reason = "by the test"
+				if input.Reason = "by the test"; isCancelled && runtime != "" && input.State == messages.CallState_FINISHED {
+					input.State, input.Value, input.Error = messages.CallState_FAILED, nil, &messages.Failure{Type: "ValueError"}
+				}
 			}
 			twin := *j
-			twin.run, twin.tag = node.execute, 0
+			twin.run, twin.tag = runOn(node), 0
 			replayed, _ := twin.attempt(false, inputs...)
 			done := j.turn(inputs...)
 			if got, want := portableSummary(replayed), portableSummary(done); got != want || done.Failure != nil {

@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-
-	"github.com/elasticcode/flow/internal/connectors/expr"
 )
 
 func jsonOf(value any) string {

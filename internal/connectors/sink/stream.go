@@ -152,7 +152,12 @@ func (s *stream) ship(ctx context.Context, all []sinks.Shipment) (advanced bool,
 		calls = append(calls, shipment.Calls...)
 	}
 	var moves []*messages.SinkMove
-	err = s.write(ctx, calls)
+	if len(calls) > 0 {
+		err = s.sinks.CheckOwner(s.sink.Id)
+	}
+	if err == nil {
+		err = s.write(ctx, calls)
+	}
 	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		s.logger.Warn("sink rejected a call", "call", messages.CallIDFrom(calls[refusal.Call].Id), "error", err)
 		stored, rest := split(all, refusal.Call)
@@ -237,9 +242,6 @@ func cut(s sinks.Shipment, n int) (head, tail sinks.Shipment) {
 func (s *stream) write(ctx context.Context, calls []*messages.Call) error {
 	if len(calls) == 0 {
 		return nil
-	}
-	if err := s.sinks.CheckOwner(s.sink.Id); err != nil {
-		return err
 	}
 	began := time.Now()
 	reading, stop := timeout.After(ctx, writeLimit)

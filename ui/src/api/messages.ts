@@ -1497,6 +1497,7 @@ export interface JoinToken {
   fingerprint?: string;
   maxNodes?: number;
   processor?: string;
+  parent?: string;
 }
 
 export interface Quota {
@@ -1591,6 +1592,8 @@ export interface Placeholder {
   state?: CallState;
   origin?: string;
   dropped?: boolean;
+  run?: string;
+  items?: boolean;
 }
 
 export type CallState = "CALL_UNSPECIFIED" | "RECEIVED" | "WAITING" | "QUEUED" | "RUNNING" | "FINISHED" | "FAILED" | "CANCELLED" | "EXPIRED";
@@ -1816,6 +1819,7 @@ export interface BackfillScheduleRequest {
   since?: string;
   until?: string;
   failed?: boolean;
+  force?: boolean;
 }
 
 export interface BackfillScheduleResponse {

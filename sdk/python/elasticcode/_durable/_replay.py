@@ -404,7 +404,7 @@ class Execution(Operations):
             self._unread[None] = deque([received])
         else:
             assert self._main is not None
-            self._cancelled, self._cancellation, self._may_defer = True, received, self.runtime.endswith(_RUNNER)
+            self._cancelled, self._cancellation, self._may_defer = True, received, self.version >= 3 and self.runtime.endswith(_RUNNER)
             self._main.cancel(*([received["reason"]] if received.get("reason") and sys.version_info[:2] > (3, 8) else []))
 
     def _ended(self) -> bool:
