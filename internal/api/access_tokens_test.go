@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -235,6 +236,8 @@ func TestListenerReceivesOnlyWhatItsTokenMayRead(t *testing.T) {
 
 func TestDisablingAUserNamesWhatStillActsForThem(t *testing.T) {
 	s := access(t, nil)
+	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: apitest.Network.NetworkId, Fields: []string{"network.access"},
+		Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{Access: "closed"}}}})
 	s.answers(tokenOf("deputy"), "Objects/Create", `{"object": {"kind": "KIND_SINK", "name": "exports", "sink": {"to": "https://example.com/calls"}}}`, 200, "")
 	s.withholds(tokenOf("admin"), "Objects/Update", updateOf(kindUser, "deputy", "email", `"d@example.com"`), "exports")
 	s.answers(tokenOf("admin"), "Objects/Update", `{"kind": "KIND_USER", "name": "deputy", "object": {}, "fields": ["enabled"]}`, 200, `"name":"exports"`)
