@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -146,8 +147,11 @@ func (e Engine) findPublished(ctx context.Context, name string, image Image) (st
 			return "", nil
 		}
 	}
+	tagged := repositoryOf(image.Reference) + cmp.Or(strings.TrimPrefix(name, repositoryOf(name)), ":latest")
+	if !slices.Contains(image.tags, tagged) { // the name is an abbreviated ID
+		return "", nil
+	}
 	// If the registry has another image under this tag, the pull moves the local tag to it.
-	tagged := repositoryOf(image.Reference) + strings.TrimPrefix(name, repositoryOf(name))
 	_ = e.pull(limited, registryTimeout, tagged) // the inspection shows whether it has worked
 	ctx = context.WithoutCancel(ctx)
 	after, err := e.inspect(ctx, tagged)
