@@ -106,8 +106,8 @@ func awaitMoves(ctx context.Context, c *cli.CLI, net *client.Client, processor s
 	return nil
 }
 
-// NoteEscapes follows a change of an object that can send sockets home. It prints how many open calls are in
-// other shards, where the setting that needs one shard does not apply to them.
+// NoteEscapes follows a change of an object that can send sockets home. It names the sockets that stay at home,
+// and prints how many of their open calls are in other shards, where the setting does not apply to them.
 func NoteEscapes(ctx context.Context, c *cli.CLI, net *client.Client, o *messages.Object) {
 	bounded := o.GetQueue().GetMaxLength() > 0 || o.GetQueue().GetMaxLengthBytes() > 0
 	switch {
@@ -115,8 +115,8 @@ func NoteEscapes(ctx context.Context, c *cli.CLI, net *client.Client, o *message
 		NoteAllEscapes(ctx, c, net)
 	case shard.IsSharded(o.GetProcessor()):
 		for _, s := range listShards(ctx, c, net, o.Id).GetSockets() {
-			if s.WhyHome != "" && s.OpenElsewhere > 0 {
-				c.Notef("socket %s %s", s.Socket, placeText(s, true))
+			if s.WhyHome != "" {
+				c.Notef("socket %s %s", s.Socket, placeText(s, s.OpenElsewhere > 0))
 			}
 		}
 	case shard.IsSharded(o.GetSocket()):

@@ -8,8 +8,8 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// reportShards waits for the shards that --shards has added. Without that flag, it reports the open calls of
-// the sockets that the new code has sent home.
+// reportShards waits for the shards that --shards has added. Without that flag, it names the sockets that
+// stay at home.
 func (s *spawning) reportShards(ctx context.Context) error {
 	found, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
 	if s.noWait || !slices.Contains(s.paths, objects.ShardsPath) {
